@@ -10,6 +10,7 @@ require (
 	github.com/coreos/go-oidc/v3 v3.17.0
 	github.com/dubbogo/gost v1.14.3
 	github.com/go-zookeeper/zk v1.0.4
+	github.com/klauspost/compress v1.16.7
 	github.com/nacos-group/nacos-sdk-go/v2 v2.3.5
 	github.com/netresearch/go-cron v0.15.1
 	github.com/prometheus/client_golang v1.19.1
@@ -111,7 +112,6 @@ require (
 	github.com/jmespath/go-jmespath v0.4.0 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
 	github.com/k0kubun/pp v3.0.1+incompatible // indirect
-	github.com/klauspost/compress v1.16.7 // indirect
 	github.com/knadh/koanf v1.5.0 // indirect
 	github.com/leodido/go-urn v1.2.2 // indirect
 	github.com/lufia/plan9stats v0.0.0-20211012122336-39d0f177ccd0 // indirect

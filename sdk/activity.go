@@ -6,33 +6,44 @@ import (
 	"sync/atomic"
 )
 
-// Activity counts the requests that are under way in this process, by channel
-// and colour, so that control can tell when a colour has gone silent. A request
-// counts from where its decisions are known until it is over, also in a process
-// that is not of the channel. All methods may be called concurrently.
+// Activity counts the in-flight requests in this process by channel and colour, so that control
+// can detect when a colour is drained. A request counts from the moment when its decisions are
+// known until it ends, even if the process does not belong to the channel. All methods may be
+// called concurrently.
 type Activity struct {
-	others   Counter    // of channels beyond maxCounted
-	mu       sync.Mutex // guards replacing counters
+	others   Counter    // all channels beyond maxCounted
+	mu       sync.Mutex // guards the replacement of counters
 	counters atomic.Pointer[map[string]*Counter]
-	onEdge   func(channel string, color Color) // inflight went 0→1 or 1→0
+	onEdge   func(channel string, color Color) // inFlight changed 0→1 or 1→0
 }
 
-// maxCounted bounds how many channels are counted by themselves: their names
+// maxCounted limits the number of channels with a counter of their own. The names of channels
 // come from other processes.
 const maxCounted = 4096
 
-// Counter counts one channel.
+// Counter counts the requests of one channel.
 type Counter struct {
 	channel string
 	edge    func(channel string, color Color)
-	colors  [3]struct{ inFlight, starts, drawn, errors, warnings atomic.Int64 }
+	colors  [3]struct{ inFlight, starts, drawn, errors, warnings, failed atomic.Int64 }
 	took    latencies
+	// undecided is the revision of the rules when a request without decisions last arrived.
+	undecided atomic.Int64
 }
 
-// Begin counts a request of the colour as started and under way.
+// Undecided records that another process sent a request without decisions while this process had
+// the rules at the revision. The caller has no SDK, or does not know the release yet.
+func (c *Counter) Undecided(revision int64) {
+	if c.undecided.Load() != revision { // spares most requests a write to shared memory
+		c.undecided.Store(revision)
+	}
+}
+
+// Begin counts a request of the colour as started and in flight.
 func (c *Counter) Begin(color Color) {
-	// In flight before started, and read the other way round (Client.State): who
-	// sees nothing in flight and no further start has missed no request.
+	// The order matters: Begin increases inFlight before starts, and Client.State reads starts
+	// before inFlight. So a reader that sees no in-flight requests and no new starts has missed
+	// no request.
 	first := c.colors[color].inFlight.Add(1) == 1
 	c.colors[color].starts.Add(1)
 	if first && c.edge != nil {
@@ -40,36 +51,44 @@ func (c *Counter) Begin(color Color) {
 	}
 }
 
-// End takes a request of the colour off what is under way.
+// End removes a request of the colour from the in-flight requests.
 func (c *Counter) End(color Color) {
 	if c.colors[color].inFlight.Add(-1) == 0 && c.edge != nil {
 		c.edge(c.channel, color)
 	}
 }
 
-// InFlight returns how many requests are under way.
+// InFlight returns the number of in-flight requests.
 func (c *Counter) InFlight(color Color) int64 { return c.colors[color].inFlight.Load() }
 
-// Drew counts a request whose colour was drawn here, by the share alone.
+// Drew counts a request whose colour this process chose by the share alone.
 func (c *Counter) Drew(color Color) { c.colors[color].drawn.Add(1) }
 
-// Starts returns how many requests were started in the life of this process.
+// Starts returns the number of requests started in the life of this process.
 func (c *Counter) Starts(color Color) int64 { return c.colors[color].starts.Load() }
 
-// LoggedError counts what was logged as an error for a request of the colour.
+// LoggedError counts an error that was logged for a request of the colour.
 func (c *Counter) LoggedError(color Color) { c.colors[color].errors.Add(1) }
 
-// LoggedWarning counts what was logged as a warning for a request of the colour.
+// LoggedWarning counts a warning that was logged for a request of the colour.
 func (c *Counter) LoggedWarning(color Color) { c.colors[color].warnings.Add(1) }
 
-// Errors returns how many errors were logged in the life of this process.
+// Failed counts a request of the colour that ended with an error. A process that calls it has
+// a part with the name "failures" ([Client.AddPart]), so that readers of its report know that 0
+// means none.
+func (c *Counter) Failed(color Color) { c.colors[color].failed.Add(1) }
+
+// Failures returns how many requests have ended with an error in the life of this process.
+func (c *Counter) Failures(color Color) int64 { return c.colors[color].failed.Load() }
+
+// Errors returns the number of errors logged in the life of this process.
 func (c *Counter) Errors(color Color) int64 { return c.colors[color].errors.Load() }
 
-// Warnings returns how many warnings were logged in the life of this process.
+// Warnings returns the number of warnings logged in the life of this process.
 func (c *Counter) Warnings(color Color) int64 { return c.colors[color].warnings.Load() }
 
-// Counter returns the counter of a channel, made at first use. It does not
-// allocate for a channel that was asked for before.
+// Counter returns the counter of a channel and creates it on first use. Later calls for the same
+// channel do not allocate.
 func (a *Activity) Counter(channel string) *Counter {
 	if m := a.counters.Load(); m != nil {
 		if c := (*m)[channel]; c != nil {
@@ -79,11 +98,11 @@ func (a *Activity) Counter(channel string) *Counter {
 	return a.add(channel)
 }
 
-// lanePrefix begins the names under which lanes are counted: no channel's does.
+// lanePrefix begins the names under which lanes are counted. No channel name begins with it.
 const lanePrefix = "@"
 
-// Lane returns the counter of a lane, whose requests have the colour [Neutral]. They are
-// counted under their decisions as well.
+// Lane returns the counter of a lane. It counts the lane's requests under the colour [Neutral].
+// The same requests also count in the channels of their decisions.
 func (a *Activity) Lane(name string) *Counter { return a.Counter(lanePrefix + name) }
 
 func (a *Activity) add(channel string) *Counter {

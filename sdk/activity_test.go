@@ -63,11 +63,10 @@ func TestActivityConcurrentSafe(t *testing.T) {
 	}
 }
 
-// TestZeroInFlightMissesNoStart: if a reader sees nothing in flight after it has
-// read the starts, then every request counted among them is over. Certificates
-// rest on this.
+// TestZeroInFlightMissesNoStart: if a reader sees no in-flight requests after it has read the
+// starts, then every request counted in the starts has ended. Certificates rely on this.
 func TestZeroInFlightMissesNoStart(t *testing.T) {
-	w := newWorld(t, channel())
+	w := newTestClient(t, channel())
 	c := w.start()
 	defer w.stop()
 	w.loaded()

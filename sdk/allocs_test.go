@@ -6,7 +6,7 @@ import (
 )
 
 func TestNoAllocations(t *testing.T) {
-	w := newWorld(t, channel())
+	w := newTestClient(t, channel())
 	c := w.start()
 	defer w.stop()
 	w.loaded()

@@ -2,8 +2,8 @@ package sdk
 
 import "testing"
 
-// Benchmarks of what every call and every request does. They allocate nothing;
-// TestNoAllocations holds that.
+// Benchmarks of the code that runs for every call and every request. It does not allocate;
+// TestNoAllocations verifies that.
 func BenchmarkDecide(b *testing.B) {
 	r := rulesOf(channel(), channel(named("stock", "stock")))
 	both := LiveOf(Blue, Green)

@@ -11,7 +11,8 @@ import (
 // APIVersion is the version of the rule documents that this package writes.
 const APIVersion = "bluegreen/v1"
 
-// Names of the rule documents in their configuration store.
+// Names of the rule documents in the configuration store. Each channel has its own document, so that
+// an invalid or large one does not affect the other channels.
 const (
 	Group         = "BLUE_GREEN"         // the default configuration group
 	IndexDataID   = "bluegreen.index"    // the index document
@@ -21,7 +22,7 @@ const (
 // ChannelDataID returns the name of a channel's document.
 func ChannelDataID(channel string) string { return ChannelPrefix + channel }
 
-// State says whether a release runs in a channel.
+// State is the state of a channel: idle, or active during a release.
 type State string
 
 // The states.
@@ -30,32 +31,32 @@ const (
 	Active State = "active" // every request keeps to one colour
 )
 
-// WhenEmpty says what a call does whose decided colour has no live instance.
+// WhenEmpty defines the result of a call if its decided colour has no live instance.
 type WhenEmpty string
 
 // The policies.
 const (
-	UseOther WhenEmpty = "other" // call the other colour and count a crossing
-	Fail     WhenEmpty = "fail"  // a clear error
+	UseOther WhenEmpty = "other" // call the other colour and count a cross-colour call
+	Fail     WhenEmpty = "fail"  // return an error
 )
 
-// Channel is one channel's rules: the document that is published, and, once it
-// is part of a [Rules], immutable.
+// Channel holds the rules of one channel. It is the document that is published. Once it is part
+// of a [Rules], it must not change.
 type Channel struct {
 	APIVersion string          `yaml:"apiVersion" json:"apiVersion"`
 	Name       string          `yaml:"channel" json:"channel"`
-	Revision   int64           `yaml:"revision" json:"revision"` // grows by 1 with each publish
+	Revision   int64           `yaml:"revision" json:"revision"` // increases by 1 with each publish
 	Requires   []string        `yaml:"requires,flow" json:"requires"`
 	State      State           `yaml:"state" json:"state"`
 	Services   []string        `yaml:"services,flow" json:"services"`
-	Share      PerColor[int]   `yaml:"share,flow" json:"share"` // of new decisions; relative
-	Stage      PerColor[Stage] `yaml:"stage,flow" json:"stage"`
+	Share      PerColor[int]   `yaml:"share,flow" json:"share" input:"complete"` // relative traffic weights for new requests
+	Stage      PerColor[Stage] `yaml:"stage,flow" json:"stage" input:"complete"`
 	WhenEmpty  WhenEmpty       `yaml:"whenEmpty" json:"whenEmpty"`
 	Key        string          `yaml:"key,omitempty" json:"key,omitempty"`
-	// Salt is what keys and percentages are drawn by; empty: by the release, so that
-	// the first users of one release are not those of the next.
+	// Salt selects which keys and percentages get the new code first. If it is empty, the release
+	// ID takes its place, so that each release begins with different users.
 	Salt string `yaml:"salt,omitempty" json:"salt,omitempty"`
-	// Attributes are those that rules may ask for; empty: any.
+	// Attributes lists the attributes that rules may use; empty: any.
 	Attributes []string    `yaml:"attributes,flow,omitempty" json:"attributes,omitempty"`
 	Entry      []EntryRule `yaml:"entry,omitempty" json:"entry,omitempty"`
 	Rings      []Ring      `yaml:"rings,omitempty" json:"rings,omitempty"`
@@ -68,52 +69,52 @@ type Channel struct {
 // Release names the release that runs in a channel.
 type Release struct {
 	ID     string `yaml:"id,omitempty" json:"id,omitempty"`
-	Stable Color  `yaml:"stable,omitempty" json:"stable,omitempty"` // runs the old code until the end
-	// Jitter bounds the random delay before the registry writes of the channel's
-	// services while it is active; 0: as in [Settings].
+	Stable Color  `yaml:"stable,omitempty" json:"stable,omitempty"` // runs the old code until the release ends
+	// Jitter is the maximum random delay before registry writes of the channel's services while
+	// the channel is active; 0: see [Settings].
 	Jitter Duration `yaml:"jitter,omitempty" json:"jitter,omitempty"`
-	// Fence is that of who published last, if it was a runner of releases: one with a
-	// lower fence must not publish any more.
+	// Fence is the fence of the release runner that published last, if a runner did. A runner
+	// with a lower fence must not publish any more.
 	Fence int64 `yaml:"fence,omitempty" json:"fence,omitempty"`
-	// ByHand says that who published last was no runner, while one has the release.
+	// ByHand reports that an operator published last, while a runner owned the release.
 	ByHand bool `yaml:"byHand,omitempty" json:"byHand,omitempty"`
 }
 
-// PublishInfo says who published a document, when and why.
+// PublishInfo records the author, time and reason of a publish.
 type PublishInfo struct {
 	By    string    `yaml:"by,omitempty" json:"by,omitempty"`
 	At    time.Time `yaml:"at,omitempty" json:"at,omitzero"`
 	Note  string    `yaml:"note,omitempty" json:"note,omitempty"`
-	Nonce string    `yaml:"nonce,omitempty" json:"nonce,omitempty"` // tells a publish that came back as a conflict but happened
+	Nonce string    `yaml:"nonce,omitempty" json:"nonce,omitempty"` // identifies a publish that succeeded although it was reported as a conflict
 }
 
-// Index is the document that names all channels. It is the hint by which a lost
-// push of a channel's document is noticed, and where services are claimed.
+// Index is the document that names all channels. Its revisions reveal a lost push of a channel's
+// document. It also records the owner of each service.
 type Index struct {
 	APIVersion string            `yaml:"apiVersion" json:"apiVersion"`
 	Revision   int64             `yaml:"revision" json:"revision"`
 	Requires   []string          `yaml:"requires,flow,omitempty" json:"requires,omitempty"`
 	Channels   map[string]int64  `yaml:"channels" json:"channels"`               // channel → revision last published
-	Owners     map[string]string `yaml:"owners" json:"owners"`                   // service → the channel that claimed it
+	Owners     map[string]string `yaml:"owners" json:"owners"`                   // service → the channel that owns it
 	Lists      map[string]int64  `yaml:"lists,omitempty" json:"lists,omitempty"` // list → revision last published
 	Lanes      map[string]Lane   `yaml:"lanes,omitempty" json:"lanes,omitempty"`
 	Settings   Settings          `yaml:"settings" json:"settings"`
 }
 
-// Settings are the knobs that all processes share.
+// Settings are shared by all processes.
 type Settings struct {
-	// JitterMax bounds the random delay before a registry write or a report.
-	// Unset: [DefaultJitter].
+	// JitterMax is the maximum random delay before a registry write or a report. Unset:
+	// [DefaultJitter].
 	JitterMax *Duration `yaml:"jitterMax,omitempty" json:"jitterMax,omitempty"`
-	// LaneHeader is the header in which requests ask for a lane, and in which they are
-	// told on, for proxies that route by it. Empty: there is none.
+	// LaneHeader is the header in which a request selects a lane. The SDK also sets it on
+	// outgoing requests, for proxies that route by it. Empty: no such header.
 	LaneHeader string `yaml:"laneHeader,omitempty" json:"laneHeader,omitempty"`
 }
 
-// DefaultJitter is the bound of the random delay before registry writes.
+// DefaultJitter is the default maximum of the random delay before registry writes.
 const DefaultJitter = 5 * time.Second
 
-// Jitter returns the bound in force: never negative.
+// Jitter returns the maximum delay in force; never negative.
 func (s Settings) Jitter() time.Duration {
 	if s.JitterMax == nil {
 		return DefaultJitter
@@ -130,7 +131,7 @@ func (d Duration) String() string { return time.Duration(d).String() }
 // MarshalText writes d as text.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalText reads what time.ParseDuration reads; negative is an error.
+// UnmarshalText accepts the format of time.ParseDuration. A negative duration is an error.
 func (d *Duration) UnmarshalText(text []byte) error {
 	v, err := time.ParseDuration(string(text))
 	if err != nil {
@@ -148,8 +149,8 @@ func (c *Channel) Has(service string) bool {
 	return slices.Contains(c.Services, service)
 }
 
-// Needs are the features that a reader of the document must know: what its Requires
-// has to name.
+// Needs returns the features that a reader of the document must support. Requires must name all
+// of them.
 func (c *Channel) Needs() (features []string) {
 	if len(c.Entry) > 0 {
 		features = append(features, entryRules)
@@ -166,6 +167,14 @@ func (c *Channel) Needs() (features []string) {
 // IsActive reports whether a release runs in the channel.
 func (c *Channel) IsActive() bool { return c.State == Active }
 
+// jitter returns the maximum random delay before actions that a change of the channel causes.
+func (c *Channel) jitter(s Settings) time.Duration {
+	if c.Release.Jitter > 0 {
+		return time.Duration(c.Release.Jitter)
+	}
+	return s.Jitter()
+}
+
 // StageOf returns the stage of a colour: Full while the channel is idle.
 func (c *Channel) StageOf(color Color) Stage {
 	if c.State != Active {
@@ -174,8 +183,8 @@ func (c *Channel) StageOf(color Color) Stage {
 	return c.Stage.Of(color)
 }
 
-// Closing reports whether the colour takes no new decisions and is watched on
-// its way out: the channel is active and the colour's share is 0.
+// Closing reports whether the colour gets no new requests and is being drained: the channel is
+// active and the colour's share is 0.
 func (c *Channel) Closing(color Color) bool {
 	return c.State == Active && c.Share.Of(color) == 0
 }

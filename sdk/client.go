@@ -12,11 +12,15 @@ import (
 	"time"
 )
 
-// Client follows the traffic rules for one process. Create one with [NewClient]
-// and share it; all methods may be called concurrently.
+// Client follows the traffic rules for one process. Create one with [NewClient] and share it; all
+// methods may be called concurrently.
 //
-// A coloured process starts closed: until the rules were read once in this life,
-// adapters register it disabled and start neither consumers nor jobs.
+// A coloured process starts closed: until the process has read the rules once, adapters register
+// it disabled and start neither consumers nor jobs.
+//
+// A client has one goroutine that checks documents, publishes snapshots and asks the parts, and one
+// for each subscriber. With a reporter it has two more, for reports and for the load in them.
+// [Client.Shutdown] ends all of them.
 type Client struct {
 	id       Identity
 	source   Source
@@ -24,45 +28,47 @@ type Client struct {
 	activity Activity
 	rules    atomic.Pointer[Rules]
 	changed  atomic.Pointer[chan struct{}] // closed when rules is replaced
-	started  time.Time
-	loaded   chan struct{} // closed once the origin is not NotLoaded
+	started  atomic.Pointer[time.Time]     // when the source became readable; nil: it is not yet
+	loaded   chan struct{}                 // closed once the origin is not NotLoaded
 	stats    stats
 
 	mu       sync.Mutex
-	inbox    map[string][]string // documents that arrived and were not judged yet
+	inbox    map[string][]string // pushed documents that the run loop has not checked yet
 	refresh  map[string]bool     // channels to load again
-	asked    map[string]int64    // channel → newest revision that Refresh was asked for
+	asked    map[string]int64    // channel → newest revision passed to Refresh
 	parts    []namedPart
+	shared   map[any]any
 	hooks    []hook
 	subs     map[int]*subscription
 	nextSub  int
 	closing  bool
-	progress map[string]ChannelReport // as evaluated last
-	reached  map[string]int64         // revision that the process was converged at last
-	loads    map[string]Load          // as measured last
-	sights   Sights                   // as looked at last
+	progress map[string]ChannelReport // newest result of recheck
+	reached  map[string]int64         // channel → last revision at which the process had converged
+	loads    map[string]Load          // newest measurement
+	reported time.Time                // At of the last report
+	sights   Sights                   // newest observations of the parts
 	links    Links
 
-	messaging Messages     // as looked at last
-	lined     []LineReport // as looked at last
+	messaging Messages     // newest answer of the parts
+	lined     []LineReport // newest answer of the parts
 
-	wake   chan struct{} // there is something for the run loop
-	report chan struct{} // there is something for the report loop
+	wake   chan struct{} // wakes the run loop
+	report chan struct{} // wakes the report loop
 
 	leaving chan struct{} // closed when Shutdown begins
-	stopped chan struct{} // closed when Shutdown is over
-	stopErr error         // what it returned, once stopped is closed
-	goodbye chan struct{} // closed when that has been reported
+	stopped chan struct{} // closed when Shutdown has finished
+	stopErr error         // result of Shutdown; valid once stopped is closed
+	goodbye chan struct{} // closed when the final report has been sent
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
 
 	// Owned by the run loop.
 	state     *ruleState
-	published int // version of state that the snapshot was made of
+	published int // version of state that the published snapshot was built from
 	watching  map[string]func()
-	unwatched map[string]string // documents that cannot be watched, and why
+	unwatched map[string]string // documents that cannot be watched → error
 
-	unwritable   bool // the last-good file could not be written last time
+	unwritable   bool // the last attempt to write the last-good file failed
 	sourceOutage outage
 }
 
@@ -75,18 +81,18 @@ type stats struct {
 	applied, refused, reports, reportErrors, panics, loadErrors atomic.Int64
 }
 
-// Stats are counts in the life of a [Client].
+// Stats counts events in the life of a [Client].
 type Stats struct {
 	Applied      int64 // snapshots published
-	Refused      int64 // documents that were not followed
+	Refused      int64 // documents that were rejected
 	Reports      int64 // agent reports sent
 	ReportErrors int64
-	LoadErrors   int64 // times the source did not answer
+	LoadErrors   int64 // failed attempts to read the source
 	Panics       int64 // subscribers and parts that panicked
 }
 
-// NewClient starts following the rules in source for the process id. It does not
-// wait for the source; see [Client.WaitLoaded].
+// NewClient starts to follow the rules in source for the process id. It does not wait for the
+// source; see [Client.WaitLoaded].
 func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 	if id.Service == "" {
 		return nil, errors.New("bluegreen: identity has no service")
@@ -108,7 +114,7 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &Client{
-		id: id, source: source, cfg: newConfig(id, opts), started: time.Now(),
+		id: id, source: source, cfg: newConfig(id, opts), shared: map[any]any{},
 		loaded: make(chan struct{}), inbox: map[string][]string{}, refresh: map[string]bool{},
 		asked: map[string]int64{}, subs: map[int]*subscription{}, progress: map[string]ChannelReport{}, reached: map[string]int64{}, loads: map[string]Load{},
 		wake: make(chan struct{}, 1), report: make(chan struct{}, 1), cancel: cancel,
@@ -117,7 +123,6 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 		sourceOutage: outage{began: "bluegreen: the rules cannot be read", ended: "bluegreen: the rules can be read again"},
 	}
 	c.activity.onEdge = c.edge
-	c.links.Source.Location, c.links.Reporter.Location = locationOf(source), locationOf(c.cfg.reporter)
 	changed := make(chan struct{})
 	c.changed.Store(&changed)
 	c.rules.Store(NewRules(NotLoaded, Index{}, nil))
@@ -126,31 +131,100 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 		c.cfg.logger.Warn("bluegreen: last-good rules cannot be read", "error", err)
 	}
 	c.state = newRuleState(fallback)
-	c.wg.Go(func() { c.run(ctx) })
-	if c.cfg.reporter != nil {
-		c.wg.Go(func() { c.reportLoop(ctx) })
-		c.wg.Go(func() { c.loadLoop(ctx) })
+	opened := openedOf(source)
+	select {
+	case <-opened:
+		c.open()
+	default:
 	}
+	c.wg.Go(func() {
+		select {
+		case <-opened:
+		case <-ctx.Done():
+			return
+		}
+		c.open()
+		if c.cfg.reporter != nil {
+			c.wg.Go(func() { c.reportLoop(ctx) })
+			c.wg.Go(func() { c.loadLoop(ctx) })
+		}
+		c.run(ctx)
+	})
 	return c, nil
 }
 
-// Identity says who this process is.
+// Opener is a [Source] that learns its location only after [NewClient]. Until the channel
+// returned by Opened is closed, the client reads nothing and reports nothing. The client's
+// timeouts start when the channel is closed.
+type Opener interface {
+	Source
+	Opened() <-chan struct{}
+}
+
+// always is a closed channel.
+var always = func() chan struct{} {
+	c := make(chan struct{})
+	close(c)
+	return c
+}()
+
+func openedOf(source Source) <-chan struct{} {
+	if o, ok := source.(Opener); ok {
+		return o.Opened()
+	}
+	return always
+}
+
+// open records that the source can be read from now on.
+func (c *Client) open() {
+	now := time.Now()
+	if !c.started.CompareAndSwap(nil, &now) {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.links.Source.Location, c.links.Reporter.Location = locationOf(c.source), locationOf(c.cfg.reporter)
+}
+
+// age returns the time since the source became readable.
+func (c *Client) age() time.Duration {
+	if started := c.started.Load(); started != nil {
+		return time.Since(*started)
+	}
+	return 0
+}
+
+// Shared returns the value that the client holds under the key. The first call creates it.
+// Adapters keep values there that must exist once per process, even if the adapter is set up
+// several times. create must not call Shared.
+func (c *Client) Shared(key any, create func() any) any {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	v, ok := c.shared[key]
+	if !ok {
+		v = create()
+		c.shared[key] = v
+	}
+	return v
+}
+
+// Identity returns the identity of this process.
 func (c *Client) Identity() Identity { return c.id }
 
-// Source returns where the client reads the rules from, for adapters that follow
-// documents of their own beside them.
+// Source returns the source of the rules, for adapters that also follow documents of their own.
 func (c *Client) Source() Source { return c.source }
 
-// Rules returns the newest snapshot; never nil. It takes no lock.
+// Rules returns the newest snapshot; never nil. It takes no lock. Call it once per operation and use
+// this snapshot until the operation ends, so that all its decisions follow the same rules.
 func (c *Client) Rules() *Rules { return c.rules.Load() }
 
-// Activity returns the counts of what is under way in this process.
+// Activity returns the counters of the requests that this process handles.
 func (c *Client) Activity() *Activity { return &c.activity }
 
 // Logger returns the logger that adapters should use.
 func (c *Client) Logger() *slog.Logger { return c.cfg.logger }
 
-// Stats returns the counts so far.
+// Stats returns the current counts.
 func (c *Client) Stats() Stats {
 	return Stats{
 		Applied: c.stats.applied.Load(), Refused: c.stats.refused.Load(), Reports: c.stats.reports.Load(),
@@ -158,14 +232,14 @@ func (c *Client) Stats() Stats {
 	}
 }
 
-// WaitLoaded waits until rules are there, but only in the first 3 s of the
-// process, so that an unreachable source delays no request for longer. It
-// returns nil if rules are there, else why not.
+// WaitLoaded blocks until rules are available, but only during the first 3 s of the process, so
+// that an unreachable source does not delay requests for longer. It returns nil if rules are
+// available, otherwise the reason.
 func (c *Client) WaitLoaded(ctx context.Context) error {
 	if c.Rules().Origin() != NotLoaded {
 		return nil
 	}
-	left := c.cfg.firstCall - time.Since(c.started)
+	left := c.cfg.firstCall - c.age()
 	timer := time.NewTimer(max(0, left))
 	defer timer.Stop()
 	select {
@@ -183,11 +257,11 @@ func (c *Client) WaitLoaded(ctx context.Context) error {
 
 var errNotRead = errors.New("bluegreen: the rules were not read yet")
 
-// maxAsked bounds how many channels that nobody here knows Refresh looks for.
+// maxAsked limits for how many unknown channels Refresh triggers a read.
 const maxAsked = 1024
 
-// Refresh asks for a channel's document to be read again because somebody has
-// seen a newer revision. Asking again for the same revision costs nothing.
+// Refresh triggers a read of the channel's document, because the caller has seen a newer
+// revision. Further calls for the same revision have no effect.
 func (c *Client) Refresh(channel string, revision int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -200,8 +274,8 @@ func (c *Client) Refresh(channel string, revision int64) {
 	poke(c.wake)
 }
 
-// WaitFor waits until the rules have the channel at the revision or a later one,
-// and reports whether they do; it gives up with ctx.
+// WaitFor blocks until the rules contain the channel at the revision or a later one, and returns
+// true. It returns false when ctx ends first.
 func (c *Client) WaitFor(ctx context.Context, channel string, revision int64) bool {
 	for {
 		changed := *c.changed.Load()
@@ -216,8 +290,7 @@ func (c *Client) WaitFor(ctx context.Context, channel string, revision int64) bo
 	}
 }
 
-// AddPart adds something that must follow the rules before the process counts
-// as converged.
+// AddPart adds a part that must follow the rules before the process counts as converged.
 func (c *Client) AddPart(name string, p Part) {
 	c.mu.Lock()
 	c.parts = append(c.parts, namedPart{name, p})
@@ -226,11 +299,11 @@ func (c *Client) AddPart(name string, p Part) {
 	poke(c.report)
 }
 
-// Recheck asks for the parts to be looked at again. Adapters call it when what
-// they see or run has changed.
+// Recheck triggers a new check of all parts. Adapters call it when their own state changes or
+// when they see a change of other processes.
 func (c *Client) Recheck() { poke(c.wake) }
 
-// edge is called by the activity counters.
+// edge is called by the activity counters when a colour or lane becomes busy or idle.
 func (c *Client) edge(channel string, color Color) {
 	if ch := c.Rules().Channel(channel); ch != nil && ch.Closing(color) {
 		poke(c.report)

@@ -15,7 +15,7 @@ var errDown = errors.New("source is down")
 
 func TestClosedUntilRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		w.source.SetError(errDown)
 		c := w.start()
 		defer w.stop()
@@ -45,7 +45,7 @@ func TestClosedUntilRead(t *testing.T) {
 	})
 }
 
-// hangingSource answers nothing, and does not say so.
+// hangingSource blocks in Load until the context ends.
 type hangingSource struct{ *MemorySource }
 
 func (hangingSource) Load(ctx context.Context, _ string) (string, error) {
@@ -55,8 +55,8 @@ func (hangingSource) Load(ctx context.Context, _ string) (string, error) {
 
 func TestSourceThatHangsDelaysNoFallback(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const timeout = 25 * time.Second // in the middle of the third load
-		w := newWorld(t)
+		const timeout = 25 * time.Second // during the third load
+		w := newTestClient(t)
 		c, err := NewClient(blueOrder, hangingSource{w.source.MemorySource}, WithStartTimeout(timeout), WithLastGoodFile(""),
 			WithLogger(slog.New(slog.NewTextHandler(w.log, nil))))
 		if err != nil {
@@ -74,7 +74,7 @@ func TestSourceThatHangsDelaysNoFallback(t *testing.T) {
 
 func TestWaitLoadedReturnsWithTheRules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		w.source.SetError(errDown)
 		c := w.start()
 		defer w.stop()
@@ -88,7 +88,7 @@ func TestWaitLoadedReturnsWithTheRules(t *testing.T) {
 
 func TestWaitLoadedObeysItsContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		w.source.SetError(errDown)
 		c := w.start()
 		defer w.stop()
@@ -103,7 +103,7 @@ func TestWaitLoadedObeysItsContext(t *testing.T) {
 
 func TestSourceThatHoldsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestClient(t)
 		w.source.Put(IndexDataID, "")
 		c := w.start()
 		defer w.stop()
@@ -116,12 +116,12 @@ func TestSourceThatHoldsNothing(t *testing.T) {
 	})
 }
 
-// lastGoodFile lets a client write its file and returns the path.
+// lastGoodFile lets a client write its last-good file and returns the path.
 func lastGoodFile(t *testing.T, channels ...*Channel) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "deep", "er", "rules.yaml")
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channels...)
+		w := newTestClient(t, channels...)
 		w.start(WithLastGoodFile(path))
 		synctest.Wait()
 		w.stop()
@@ -140,7 +140,7 @@ func TestStartTimeout(t *testing.T) {
 		file   []byte // nil: absent
 		origin Origin
 		rev    int64
-		warn   int // log lines that say the file cannot be read
+		warn   int // warnings about an unreadable file
 	}{
 		{"good", content, FromFile, 7, 0},
 		{"absent", nil, Assumed, 0, 0},
@@ -159,7 +159,7 @@ func TestStartTimeout(t *testing.T) {
 				}
 			}
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, channel(revision(9)))
+				w := newTestClient(t, channel(revision(9)))
 				w.source.SetError(errDown)
 				c := w.start(WithLastGoodFile(path))
 				defer w.stop()
@@ -191,7 +191,7 @@ func TestStartTimeout(t *testing.T) {
 
 func TestStartTimeoutIsAnOption(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		w.source.SetError(errDown)
 		c := w.start(WithStartTimeout(time.Second))
 		defer w.stop()
@@ -203,12 +203,12 @@ func TestStartTimeoutIsAnOption(t *testing.T) {
 	})
 }
 
-// TestFileChannelsAreWatched: channels that came from the file are read and
-// watched once the source answers, even when the index names the same revision.
+// TestFileChannelsAreWatched: once the source answers, the client reads and watches the channels
+// that came from the file, even if the index names the same revision.
 func TestFileChannelsAreWatched(t *testing.T) {
 	path := lastGoodFile(t, channel(revision(7)))
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel(revision(7)))
+		w := newTestClient(t, channel(revision(7)))
 		w.source.SetError(errDown)
 		w.start(WithLastGoodFile(path))
 		defer w.stop()
@@ -219,18 +219,19 @@ func TestFileChannelsAreWatched(t *testing.T) {
 		if w.source.loaded(ChannelDataID("shop")) == 0 {
 			t.Error("the channel was not read in this life")
 		}
-		w.put(channel(revision(8))) // no index: the push alone
+		w.put(channel(revision(8))) // no index, only the push of the channel
 		w.following(8)
 	})
 }
 
-// TestPartOfTheSourceFails: the index answers, one channel does not. What was
-// read is newer than the file and stays; the rest comes from the file.
+// TestPartOfTheSourceFails: the index is readable, one channel is not. The client keeps the
+// documents that it has read, because they are newer than the file, and takes the others from the
+// file.
 func TestPartOfTheSourceFails(t *testing.T) {
 	other := channel(named("other", "other"))
 	path := lastGoodFile(t, channel(revision(3)), other)
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel(revision(5)), other)
+		w := newTestClient(t, channel(revision(5)), other)
 		w.source.fail[ChannelDataID("other")] = true
 		c := w.start(WithLastGoodFile(path))
 		defer w.stop()
@@ -249,12 +250,11 @@ func TestPartOfTheSourceFails(t *testing.T) {
 	})
 }
 
-// TestPushedIndexIsNotAllRules: a process that has read nothing is pushed an index
-// while it cannot read the channel that this names. It does not take the channel for
-// idle.
+// TestPushedIndexIsNotAllRules: a process without rules gets a pushed index, but cannot read the
+// channel that the index names. It does not treat the channel as idle.
 func TestPushedIndexIsNotAllRules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		w.source.SetError(errDown)
 		c := w.start(WithLastGoodFile(""))
 		defer w.stop()
@@ -274,13 +274,13 @@ func TestPushedIndexIsNotAllRules(t *testing.T) {
 	})
 }
 
-// TestBrokenAtFirstRead: the last good document stands in for one that is broken
-// when it is read first, and the repaired one is found even if its push is lost.
+// TestBrokenAtFirstRead: if a document is invalid when it is read first, the last good one
+// replaces it. The client finds the repaired document even if its push is lost.
 func TestBrokenAtFirstRead(t *testing.T) {
 	path := lastGoodFile(t, channel(revision(7)))
 	for _, file := range []string{path, ""} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t, channel(revision(7)))
+			w := newTestClient(t, channel(revision(7)))
 			w.source.Put(ChannelDataID("shop"), "broken: [")
 			c := w.start(WithLastGoodFile(file))
 			defer w.stop()
@@ -308,7 +308,7 @@ func TestLastGoodFileCannotBeWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		w.start(WithLastGoodFile(filepath.Join(file, "rules.yaml")))
 		defer w.stop()
 		w.following(1)
@@ -333,15 +333,15 @@ func TestReadOnlyDirectory(t *testing.T) {
 		t.Skip("this user may write anywhere")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		w.start(WithLastGoodFile(filepath.Join(dir, "rules.yaml")))
 		defer w.stop()
 		w.following(1)
 	})
 }
 
-// TestLastGoodFileIsReplacedWhole: whoever reads while it is written sees the
-// old or the new content, and nothing is left beside it.
+// TestLastGoodFileIsReplacedWhole: a concurrent reader sees the old or the new content, and no
+// temporary file remains.
 func TestLastGoodFileIsReplacedWhole(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "rules.yaml")

@@ -8,10 +8,10 @@ import (
 )
 
 // follow runs f on a client that follows channel shop at revision 5.
-func follow(t *testing.T, f func(t *testing.T, w *world)) {
+func follow(t *testing.T, f func(t *testing.T, w *testClient)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel(revision(5)))
+		w := newTestClient(t, channel(revision(5)))
 		w.start()
 		defer w.stop()
 		w.following(5)
@@ -19,8 +19,8 @@ func follow(t *testing.T, f func(t *testing.T, w *world)) {
 	})
 }
 
-// pushed gives the documents to the client as pushes and as what a load finds.
-func (w *world) pushed(text string) { w.source.Put(ChannelDataID("shop"), text) }
+// pushed sends the documents to the client as pushes. Later loads return them too.
+func (w *testClient) pushed(text string) { w.source.Put(ChannelDataID("shop"), text) }
 
 func TestRefusedDocuments(t *testing.T) {
 	rev := func(r int64, edit ...func(*Channel)) string {
@@ -44,7 +44,7 @@ func TestRefusedDocuments(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			follow(t, func(t *testing.T, w *world) {
+			follow(t, func(t *testing.T, w *testClient) {
 				w.pushed(tt.doc)
 				w.following(5)
 				w.problem(tt.problem)
@@ -72,13 +72,13 @@ func TestRefusedDocuments(t *testing.T) {
 	}
 }
 
-// TestBackToWhatIsFollowed: putting the followed text back, of a channel and of
-// the index, ends the problem, also when the push is lost.
+// TestBackToWhatIsFollowed: if the followed text of a channel or of the index is restored, the
+// problem ends, even if the push is lost.
 func TestBackToWhatIsFollowed(t *testing.T) {
 	for _, lost := range []bool{false, true} {
 		for _, dataID := range []string{IndexDataID, ChannelDataID("shop")} {
 			t.Run(fmt.Sprintf("%s lost=%v", dataID, lost), func(t *testing.T) {
-				follow(t, func(t *testing.T, w *world) {
+				follow(t, func(t *testing.T, w *testClient) {
 					good, _ := w.source.Load(t.Context(), dataID)
 					w.source.Put(dataID, "broken: [")
 					w.problem("invalid document")
@@ -95,16 +95,16 @@ func TestBackToWhatIsFollowed(t *testing.T) {
 	}
 }
 
-// TestLatePush: a push that comes after a newer one is ignored and is no problem.
+// TestLatePush: the client ignores a push that arrives after a newer one and reports no problem.
 func TestLatePush(t *testing.T) {
-	follow(t, func(t *testing.T, w *world) {
+	follow(t, func(t *testing.T, w *testClient) {
 		six, seven := document(t, channel(revision(6))), document(t, channel(revision(7)))
 		w.pushed(seven)
 		w.following(7)
 		w.source.replay(ChannelDataID("shop"), six)
 		w.following(7)
 		w.problem("")
-		// Both wait in the inbox at once, in the wrong order.
+		// Both pushes wait in the inbox in the wrong order.
 		eight, nine := document(t, channel(revision(8))), document(t, channel(revision(9)))
 		w.source.set(func() { w.source.deaf = true })
 		w.pushed(nine)
@@ -118,7 +118,7 @@ func TestLatePush(t *testing.T) {
 	})
 }
 
-// replay pushes a content without changing what a load finds.
+// replay pushes a content without changing the result of a load.
 func (s *countingSource) replay(dataID, content string) {
 	s.MemorySource.mu.Lock()
 	calls := make([]func(string), 0, 1)
@@ -132,7 +132,7 @@ func (s *countingSource) replay(dataID, content string) {
 }
 
 func TestSourceLostLater(t *testing.T) {
-	follow(t, func(t *testing.T, w *world) {
+	follow(t, func(t *testing.T, w *testClient) {
 		w.source.SetError(errDown)
 		before := w.source.total()
 		time.Sleep(time.Hour)
@@ -161,7 +161,7 @@ func TestSourceLostLater(t *testing.T) {
 }
 
 func TestLostPushIsHealedByThePoll(t *testing.T) {
-	follow(t, func(t *testing.T, w *world) {
+	follow(t, func(t *testing.T, w *testClient) {
 		w.source.set(func() { w.source.deaf = true })
 		w.publish(channel(revision(6)))
 		w.following(5)
@@ -177,7 +177,7 @@ func TestLostPushIsHealedByThePoll(t *testing.T) {
 }
 
 func TestNewerIndexLoadsTheChannel(t *testing.T) {
-	follow(t, func(t *testing.T, w *world) {
+	follow(t, func(t *testing.T, w *testClient) {
 		w.source.set(func() { w.source.deaf = true })
 		w.put(channel(revision(6)))
 		w.source.set(func() { w.source.deaf = false })
@@ -193,10 +193,10 @@ func TestNewerIndexLoadsTheChannel(t *testing.T) {
 	})
 }
 
-// TestWatchFailsForAWhile: what could not be watched is watched at a later poll.
+// TestWatchFailsForAWhile: if a watch fails, a later poll starts it.
 func TestWatchFailsForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel(revision(5)))
+		w := newTestClient(t, channel(revision(5)))
 		w.source.blind = true
 		w.start()
 		defer w.stop()
@@ -210,12 +210,13 @@ func TestWatchFailsForAWhile(t *testing.T) {
 	})
 }
 
-// TestBehindIsReadOncePerPoll: a channel that is not as the index says, because
-// its document is broken or old, is not read again by every wake.
+// TestBehindIsReadOncePerPoll: a channel may differ from the index because its document is
+// invalid or old. The client reads it again only on a poll, not each time that the run loop wakes
+// up.
 func TestBehindIsReadOncePerPoll(t *testing.T) {
 	for name, doc := range map[string]string{"broken": "broken: [", "old": document(t, channel(revision(5)))} {
 		t.Run(name, func(t *testing.T) {
-			follow(t, func(t *testing.T, w *world) {
+			follow(t, func(t *testing.T, w *testClient) {
 				w.source.set(func() { w.source.deaf = true })
 				w.pushed(doc)
 				w.source.set(func() { w.source.deaf = false })
@@ -240,10 +241,10 @@ func TestBehindIsReadOncePerPoll(t *testing.T) {
 	}
 }
 
-// TestLoadFailsForAWhile: a channel that the index names and the source refuses
-// is asked for again, and its watch is kept.
+// TestLoadFailsForAWhile: if the source fails to return a channel of the index, the client
+// retries and keeps the watch.
 func TestLoadFailsForAWhile(t *testing.T) {
-	follow(t, func(t *testing.T, w *world) {
+	follow(t, func(t *testing.T, w *testClient) {
 		w.source.set(func() { w.source.fail[ChannelDataID("new")] = true })
 		w.publish(channel(named("new", "mail")))
 		time.Sleep(time.Minute)
@@ -256,7 +257,7 @@ func TestLoadFailsForAWhile(t *testing.T) {
 		if got := w.source.total() - before; got != 0 {
 			t.Errorf("%d loads by Recheck while the source fails, want 0", got)
 		}
-		w.publish(channel(revision(6))) // others go on
+		w.publish(channel(revision(6))) // other channels still change
 		w.following(6)
 		w.source.set(func() { w.source.fail = map[string]bool{} })
 		time.Sleep(retryMax)
@@ -268,13 +269,13 @@ func TestLoadFailsForAWhile(t *testing.T) {
 }
 
 func TestChannelsThatLeaveTheIndex(t *testing.T) {
-	follow(t, func(t *testing.T, w *world) {
+	follow(t, func(t *testing.T, w *testClient) {
 		w.publish(channel(idle, named("gone", "mail")))
 		w.publish(channel(named("kept", "stock")))
 		synctest.Wait()
 		delete(w.index.Channels, "gone")
 		delete(w.index.Channels, "kept")
-		w.client.mu.Lock() // the deletions and the index arrive together
+		w.client.mu.Lock() // so that the deletions and the index arrive together
 		w.client.inbox[ChannelDataID("gone")] = []string{""}
 		w.client.inbox[IndexDataID] = []string{document(t, indexOf(100, w.index.Channels))}
 		w.client.mu.Unlock()
@@ -315,7 +316,7 @@ func TestIndexGoesBackOrVanishes(t *testing.T) {
 		"two":   {"apiVersion: bluegreen/v1\nrevision: 0\nchannels: {A: 0, B: 0, C: 0}\n", "revision"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			follow(t, func(t *testing.T, w *world) {
+			follow(t, func(t *testing.T, w *testClient) {
 				w.putIndex() // revision 2
 				w.source.Put(IndexDataID, tt.doc)
 				time.Sleep(time.Hour)

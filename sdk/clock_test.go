@@ -12,29 +12,29 @@ import (
 	"time"
 )
 
-// TestWallClockIsOnlyTold: a step of the wall clock can change nothing. The
-// package reads a clock only where listed here; of these, Start and At are told
-// to people and to control, and the differences that are taken (since the start
-// of the client, between two reports of one process) use the monotonic reading,
-// which nothing here strips.
+// TestWallClockIsOnlyTold: a step of the wall clock changes no behaviour. The package reads a
+// clock only in the places listed here. Start and At are only displayed and reported. All
+// differences (since the start of the client, between two reports of one process) use the
+// monotonic clock reading, which no code here removes.
 func TestWallClockIsOnlyTold(t *testing.T) {
 	allowed := map[string]int{
-		"client.go NewClient time.Now":         2, // started (monotonic), identity
-		"client.go WaitLoaded time.Since":      1, // monotonic
+		"client.go NewClient time.Now":         1, // identity
+		"client.go open time.Now":              1, // started (monotonic)
+		"client.go age time.Since":             1, // monotonic
 		"converge.go State time.Now":           1, // At
-		"entry.go expired Before":              1, // rules that people have given an end are the exception
-		"entry.go Review Before":               1, // of the same, for people
+		"entry.go expired Before":              1, // exception: rules with an expiry
+		"entry.go Review Before":               1, // the same rules, for display
 		"entry.go Review After":                1,
-		"pass.go SignPass Unix":                1, // as do passes
+		"pass.go SignPass Unix":                1, // exception: passes with an expiry
 		"pass.go admit Unix":                   1,
-		"pass.go invited Unix":                 1, // of the guest, for what was signed
+		"pass.go invited Unix":                 1, // expiry of the guest, compared with that of the pass
 		"load.go loadLoop time.Now":            3, // monotonic
-		"load.go loadLoop Sub":                 1, // of them
-		"converge.go worthSending Sub":         2, // between two At of this process: monotonic
+		"load.go loadLoop Sub":                 1, // difference of two monotonic readings
+		"load.go isLoadDue time.Since":         1, // since a value of At in this process: monotonic
+		"converge.go worthSending Sub":         3, // between two values of At in this process: monotonic
 		"identity.go IdentityFromEnv time.Now": 1,
 		"links.go note time.Now":               1, // Since
-		"links.go note time.Since":             1, // of Since, in this process: monotonic
-		"run.go load time.Since":               1, // monotonic
+		"links.go note time.Since":             1, // since the start of an outage in this process: monotonic
 		"shutdown.go bounded time.Until":       1, // of a deadline: monotonic
 	}
 	stripping := map[string]bool{"Round": true, "Truncate": true, "UTC": true, "Local": true, "In": true, "Unix": true,
@@ -75,7 +75,7 @@ func TestWallClockIsOnlyTold(t *testing.T) {
 	}
 }
 
-// timeCall returns the name of a called method or time function, or "".
+// timeCall returns the name of the called method or time function, or "".
 func timeCall(n ast.Node) string {
 	call, ok := n.(*ast.CallExpr)
 	if !ok {
@@ -91,12 +91,12 @@ func timeCall(n ast.Node) string {
 	return sel.Sel.Name
 }
 
-// TestIdentityFromAnotherTime: an identity whose start lies in the future or
-// long ago, as after a step of the clock, changes no deadline.
+// TestIdentityFromAnotherTime: the start time of an identity may be far in the future or in the
+// past after a clock step. That changes no deadline.
 func TestIdentityFromAnotherTime(t *testing.T) {
 	for _, off := range []time.Duration{-100 * 24 * time.Hour, 100 * 24 * time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t, channel())
+			w := newTestClient(t, channel())
 			w.source.SetError(errDown)
 			id := blueOrder
 			id.Start = time.Now().Add(off)

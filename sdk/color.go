@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// Color is the half of its service's cluster that a process belongs to.
-// The zero value is [Neutral]: in no half.
+// Color is the half of a service that a process belongs to. The zero value is [Neutral], which
+// belongs to neither half.
 type Color uint8
 
 // The colours.
@@ -23,7 +25,7 @@ var Colors = [...]Color{Blue, Green}
 // ErrUnknownColor is returned for a colour that is neither blue nor green.
 var ErrUnknownColor = errors.New("unknown colour")
 
-// ParseColor reads "blue" or "green" in any case; "" is [Neutral].
+// ParseColor parses "blue" or "green" in upper or lower case; "" is [Neutral].
 func ParseColor(s string) (Color, error) {
 	switch strings.ToLower(s) {
 	case "":
@@ -33,7 +35,7 @@ func ParseColor(s string) (Color, error) {
 	case "green":
 		return Green, nil
 	}
-	return Neutral, fmt.Errorf("%w %q (want blue or green)", ErrUnknownColor, s)
+	return Neutral, fmt.Errorf("%w %q (want blue or green)%s", ErrUnknownColor, s, value.Meant(s, "blue", "green"))
 }
 
 // Other returns the opposite half; Neutral has none and returns itself.
@@ -58,7 +60,7 @@ func (c Color) String() string {
 	return "neutral"
 }
 
-// MarshalText writes the colour as in rule documents; Neutral is the empty text.
+// MarshalText returns the colour as written in rule documents; Neutral is the empty text.
 func (c Color) MarshalText() ([]byte, error) {
 	if c == Neutral {
 		return []byte{}, nil
@@ -66,7 +68,7 @@ func (c Color) MarshalText() ([]byte, error) {
 	return []byte(c.String()), nil
 }
 
-// UnmarshalText is the inverse of MarshalText; it accepts any case.
+// UnmarshalText parses the output of MarshalText, in upper or lower case.
 func (c *Color) UnmarshalText(text []byte) error {
 	parsed, err := ParseColor(string(text))
 	if err != nil {
@@ -82,10 +84,10 @@ type PerColor[T any] struct {
 	Green T `yaml:"green" json:"green"`
 }
 
-// Both returns a PerColor with the same value twice.
+// Both returns a PerColor with the same value for both colours.
 func Both[T any](v T) PerColor[T] { return PerColor[T]{v, v} }
 
-// Of returns the value of c; for Neutral, the zero value.
+// Of returns the value for c; for Neutral, the zero value.
 func (p PerColor[T]) Of(c Color) T {
 	switch c {
 	case Blue:
@@ -97,7 +99,7 @@ func (p PerColor[T]) Of(c Color) T {
 	return zero
 }
 
-// With returns a copy in which the value of c is v.
+// With returns a copy with the value for c set to v.
 func (p PerColor[T]) With(c Color, v T) PerColor[T] {
 	switch c {
 	case Blue:
@@ -108,33 +110,34 @@ func (p PerColor[T]) With(c Color, v T) PerColor[T] {
 	return p
 }
 
-// Stage says how far a colour takes part in an active channel. Each stage
-// includes the ones before it.
+// Stage is how far a colour takes part in an active channel. Each stage includes the stages
+// before it.
 type Stage uint8
 
 // The stages, in order.
 const (
-	// Out is drained: disabled in the registry, runs nothing.
+	// Out means that the colour is disabled in the registry and runs no work.
 	Out Stage = iota
-	// Registered is enabled in the registry and reached only by requests that
-	// are decided for it already; its share is 0.
+	// Registered means that the colour is enabled in the registry with share 0. It gets only
+	// requests that were already decided for it.
 	Registered
-	// Consuming also runs its own coloured consumer groups; a share > 0 needs it.
+	// Consuming means that the colour also runs its own coloured consumer groups. A share above 0
+	// needs this stage.
 	Consuming
-	// Full also runs base consumer groups and job items.
+	// Full means that the colour also runs base consumer groups and job shards.
 	Full
 )
 
 var stageNames = [...]string{"out", "registered", "consuming", "full"}
 
-// ParseStage reads a stage by its name.
+// ParseStage returns the stage with the name.
 func ParseStage(s string) (Stage, error) {
 	for i, name := range stageNames {
 		if s == name {
 			return Stage(i), nil
 		}
 	}
-	return Out, fmt.Errorf("unknown stage %q (want %s)", s, strings.Join(stageNames[:], ", "))
+	return Out, fmt.Errorf("unknown stage %q (want %s)%s", s, strings.Join(stageNames[:], ", "), value.Meant(s, stageNames[:]...))
 }
 
 // String returns the stage's name.
@@ -148,7 +151,7 @@ func (s Stage) String() string {
 // MarshalText writes the stage's name.
 func (s Stage) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText reads a stage's name.
+// UnmarshalText parses a stage's name.
 func (s *Stage) UnmarshalText(text []byte) error {
 	parsed, err := ParseStage(string(text))
 	if err != nil {

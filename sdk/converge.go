@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// recheck asks every part whether it follows the rules and keeps the answer.
-// It runs on the run loop only.
+// recheck checks whether every part follows the rules, and stores the result. Only the run loop
+// calls it.
 func (c *Client) recheck() {
 	rules := c.Rules()
 	c.mu.Lock()
@@ -67,8 +67,8 @@ func (c *Client) behind(parts []namedPart, ch *Channel) (blind []string) {
 	return slices.Compact(blind)
 }
 
-// Converged reports whether everything in this process follows and sees the
-// channel at the revision of the present rules.
+// Converged reports whether all parts of this process follow the channel at the revision of the
+// current rules and see its effect.
 func (c *Client) Converged(channel string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -76,9 +76,9 @@ func (c *Client) Converged(channel string) bool {
 	return ok && p.Converged == p.Revision
 }
 
-// HasConverged reports whether the process was converged with the channel at the
-// revision of the present rules at any time. What it sees no more went away
-// since then; it is not on its way here.
+// HasConverged reports whether the process has ever converged with the channel at the revision of
+// the current rules. If it has, then an instance that the process no longer sees has gone since;
+// it is not one that has yet to appear.
 func (c *Client) HasConverged(channel string) bool {
 	ch := c.Rules().Channel(channel)
 	c.mu.Lock()
@@ -87,11 +87,11 @@ func (c *Client) HasConverged(channel string) bool {
 	return ok && ch != nil && revision == ch.Revision
 }
 
-// maxRecent is how many idle channels that changed lately a report names.
+// maxRecent is the number of recently changed idle channels in a report.
 const maxRecent = 4
 
-// lately returns the idle channels that were published last, of those that the
-// service is not in; by name where that was at the same time, as the channels are.
+// lately returns the idle channels that were published last, without the channels of the service
+// itself. The sort is stable: channels published at the same time stay sorted by name.
 func lately(channels []*Channel, service string) []*Channel {
 	var others []*Channel
 	for _, ch := range channels {
@@ -103,7 +103,7 @@ func lately(channels []*Channel, service string) []*Channel {
 	return others[:min(len(others), maxRecent)]
 }
 
-// State returns what the next report would say.
+// State returns the content of the next report.
 func (c *Client) State() Report {
 	rules := c.Rules()
 	r := Report{Identity: c.id, At: time.Now(), Origin: rules.Origin(), Index: rules.Index().Revision}
@@ -142,23 +142,25 @@ func (c *Client) State() Report {
 			continue
 		}
 		p.Work = works[ch.Name]
-		p.Channel = ch.Name // with the revision that the parts were asked about, and that one's hash
+		p.Channel = ch.Name // the revision and hash are those that the parts were asked about
 		count := c.activity.Counter(ch.Name)
 		for _, color := range Colors {
 			p.Starts = p.Starts.With(color, count.Starts(color))
 			p.InFlight = p.InFlight.With(color, count.InFlight(color))
 		}
 		p.Load = c.loads[ch.Name]
+		p.Undecided = max(1, count.undecided.Load())
 		r.Channels = append(r.Channels, p)
 	}
 	return r
 }
 
-// reportLoop sends reports: after a random delay, coalesced, and only when
-// something that control waits for has changed.
+// reportLoop sends reports. Before each report it waits for a random delay, during which further
+// changes are merged. It sends a report only if a value has changed that control waits for, or if
+// the load has changed and is due.
 func (c *Client) reportLoop(ctx context.Context) {
 	var sent Report
-	seq, owed := int64(0), false // owed: worth sending, but the reporter failed
+	seq, owed := int64(0), false // owed: the last report failed and must be sent again
 	spent := map[string]spending{}
 	failing := outage{began: "bluegreen: agent report failed", ended: "bluegreen: agent reports get through again"}
 	for {
@@ -168,7 +170,7 @@ func (c *Client) reportLoop(ctx context.Context) {
 		case <-c.report:
 		}
 		if c.Rules().Origin() == NotLoaded {
-			continue // the first rules ask again, and only they know the delay
+			continue // the first rules trigger a report; only they define the delay
 		}
 		if !c.spread(ctx) {
 			return
@@ -190,6 +192,9 @@ func (c *Client) reportLoop(ctx context.Context) {
 		}
 		failing.note(c, &c.links.Reporter, nil)
 		seq, sent, owed = now.Seq, now, false
+		c.mu.Lock()
+		c.reported = now.At
+		c.mu.Unlock()
 		c.stats.reports.Add(1)
 		if now.Leaving {
 			close(c.goodbye)
@@ -198,39 +203,48 @@ func (c *Client) reportLoop(ctx context.Context) {
 	}
 }
 
-// spread waits the random delay before a report, or until Shutdown begins. It
-// reports whether the context still stands.
+// spread waits for the random delay before a report, or until Shutdown begins. If new rules
+// define a shorter maximum delay, the wait restarts with that. spread returns false if the
+// context has ended.
 func (c *Client) spread(ctx context.Context) bool {
-	t := time.NewTimer(c.cfg.jitter(c.Rules().Settings().Jitter()))
+	bound := c.Rules().reportJitter()
+	t := time.NewTimer(c.cfg.jitter(bound))
 	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-c.leaving:
-	case <-ctx.Done():
+	for {
+		select {
+		case <-t.C:
+		case <-c.leaving:
+		case <-ctx.Done():
+		case <-c.report: // the report will include this change
+			if now := c.Rules().reportJitter(); now < bound {
+				bound = now
+				t.Reset(c.cfg.jitter(bound))
+			}
+			continue
+		}
+		return ctx.Err() == nil
 	}
-	return ctx.Err() == nil
 }
 
-// edgeBudget is how many reports per revision tell that a closing colour went
-// silent or started again; blindEvery is the least time between two reports that
-// say only that the process is blind to something else now. That it is blind to
-// the same at the next revision is told as well: control would take it for one
-// that has not read the revision.
+// edgeBudget is the number of reports per revision that a process may send because a closing
+// colour became idle or busy again. blindEvery is the minimum time between two reports that
+// differ only in the Blind list. The first report after a new revision does not wait: without it,
+// control would assume that the process has not read the revision.
 const (
 	edgeBudget = 2
 	blindEvery = time.Minute
 )
 
-// spending is what was reported of a channel beyond its convergence.
+// spending records the reports sent for a channel in addition to its convergence.
 type spending struct {
 	revision int64
 	edges    int
 	blindAt  time.Time
-	loudAt   time.Time // of what was logged
+	loudAt   time.Time // last report because of logged errors or warnings
 }
 
-// worthSending reports whether now says something that control waits for and
-// sent did not say.
+// worthSending reports whether now contains a change that control waits for, compared with sent, or
+// a changed load that is due.
 func worthSending(sent, now *Report, spent map[string]spending, rules *Rules) bool {
 	worth := sent.Origin != now.Origin || sent.Leaving != now.Leaving || now.Index != 0 && sent.Index != now.Index ||
 		!slices.Equal(sent.Problems, now.Problems) || now.tells(sent.Sights) || !slices.Equal(sent.Caps, now.Caps) || !slices.Equal(sent.InLanes, now.InLanes) || !sent.Messages.equal(now.Messages) || !sameLines(sent.Lines, now.Lines)
@@ -255,25 +269,27 @@ func worthSending(sent, now *Report, spent map[string]spending, rules *Rules) bo
 		case loud(was.Load, is.Load) && (s.loudAt.IsZero() || now.At.Sub(s.loudAt) >= loudEvery):
 			s.loudAt = now.At
 			worth = true
+		case was.Load != is.Load && now.At.Sub(sent.At) >= rules.loadPace():
+			worth = true
 		}
 		spent[is.Channel] = s
 	}
 	return worth
 }
 
-// loudEvery is the least time between two reports that say only what was logged:
-// a process that logs no errors sends none.
+// loudEvery is the minimum time between two reports that differ only in logged errors and
+// warnings. A process that logs neither sends no such reports.
 const loudEvery = time.Minute
 
 func loud(was, is Load) bool { return was.Errors != is.Errors || was.Warnings != is.Warnings }
 
-// anyClosing reports whether what is in flight is waited for: reports are kept for
-// that then.
+// anyClosing reports whether a colour of the channel is being drained. In that case the limited
+// reports are reserved for its in-flight requests.
 func anyClosing(ch *Channel) bool {
 	return ch == nil || ch.Closing(Blue) || ch.Closing(Green)
 }
 
-// edge reports whether a closing colour went silent since, or is busy again.
+// edge reports whether a closing colour has become idle or busy since the last report.
 func edge(ch *Channel, was, is ChannelReport) bool {
 	for _, color := range Colors {
 		if ch == nil || !ch.Closing(color) {
@@ -287,7 +303,7 @@ func edge(ch *Channel, was, is ChannelReport) bool {
 	return false
 }
 
-// pause waits, and reports whether the context still stands.
+// pause waits for d and returns false if the context ended before.
 func pause(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
 		return ctx.Err() == nil

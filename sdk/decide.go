@@ -7,40 +7,39 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// Reason says why a decision says what it says.
+// Reason is the reason for a decision.
 type Reason string
 
-// The reasons. An entry rule's reason is "entry:" and its name, or "chance:" and its
-// name if it draws lots.
+// The reasons. The reason of an entry rule is "entry:" and its name, or "chance:" and its name if
+// the rule selects requests at random.
 const (
 	None      Reason = ""          // the service is in no active channel
-	Carried   Reason = "carried"   // made earlier, further up
-	Arrived   Reason = "arrived"   // the request came in on a colour that differs from the one it carried
-	OwnColor  Reason = "self"      // the deciding process is itself of the channel
-	ByPass    Reason = "pass"      // the request shows a pass
+	Carried   Reason = "carried"   // decided earlier by another process
+	Arrived   Reason = "arrived"   // the request reached a process of another colour than the one it carried
+	OwnColor  Reason = "self"      // the deciding process belongs to the channel itself
+	ByPass    Reason = "pass"      // the request contains a valid pass
 	ByKey     Reason = "key"       // hash of the channel's key attribute
 	ByShare   Reason = "share"     // hash of the request's seed
-	Late      Reason = "late"      // the root did not know the channel as active
+	Late      Reason = "late"      // the root did not know that the channel is active
 	Corrected Reason = "corrected" // the decided colour has no live instance
 	Empty     Reason = "empty"     // no colour is live, or whenEmpty is fail: see Decision.Refused
 )
 
-// Decision is the colour of one request in one channel. The zero Decision says
-// that any instance will do.
+// Decision is the colour of one request in one channel. The zero Decision allows any instance.
 type Decision struct {
 	Channel  string
-	Color    Color  // where the call goes; Neutral: any instance
-	From     Color  // what was decided before a correction for this call; else equal to Color
-	Reason   Reason // why
-	Revision int64  // of the channel's rules when it was decided
-	Refused  bool   // whenEmpty is fail: the call must fail
+	Color    Color // colour that the call goes to; Neutral: any instance
+	From     Color // colour before a correction for this call; otherwise equal to Color
+	Reason   Reason
+	Revision int64 // revision of the channel's rules at the time of the decision
+	Refused  bool  // whenEmpty is fail: the call must fail
 	Ignored  Ignored
 }
 
-// Crossing reports whether the call leaves its decided colour.
+// Crossing reports whether the call goes to another colour than the decided one.
 func (d Decision) Crossing() bool { return d.Color != d.From }
 
-// Find returns the decision for a channel, if any.
+// Find returns the decision for a channel, if there is one.
 func Find(decisions []Decision, channel string) (Decision, bool) {
 	for i := range decisions {
 		if decisions[i].Channel == channel {
@@ -50,26 +49,24 @@ func Find(decisions []Decision, channel string) (Decision, bool) {
 	return Decision{}, false
 }
 
-// Seed stands for a request where it has no key: the same seed gives the same
-// decisions under the same rules, in every process. It is drawn once per
-// request and travels with it.
+// Seed identifies a request that has no key. The same seed gives the same decisions under the
+// same rules in every process. It is drawn once per request and travels with it.
 type Seed uint32
 
-// SeedOf derives the seed from a W3C trace id.
+// SeedOf returns the seed for a W3C trace ID.
 func SeedOf(traceID [16]byte) Seed {
 	hi, lo := binary.BigEndian.Uint64(traceID[:8]), binary.BigEndian.Uint64(traceID[8:])
 	return Seed(mix(hi^mix(lo)) >> 32)
 }
 
-// Attributes gives the attributes of a request at its root, such as headers or
-// a user id; they never travel. A nil Attributes has none.
+// Attributes returns the attributes of a request at its root, such as headers or a user ID.
+// Attributes do not travel with the request. A nil Attributes has none.
 type Attributes func(name string) (value string, ok bool)
 
-// Live is the set of colours of a service of which the caller sees an instance.
+// Live is the set of colours of a service with at least one instance that the caller sees.
 type Live uint8
 
-// LiveOf returns the set of the given colours; Neutral stands for instances
-// without a colour.
+// LiveOf returns the set of the given colours. Neutral stands for instances without a colour.
 func LiveOf(colors ...Color) Live {
 	var l Live
 	for _, c := range colors {
@@ -78,41 +75,47 @@ func LiveOf(colors ...Color) Live {
 	return l
 }
 
-// Has reports whether an instance of the colour is seen.
+// Has reports whether the set contains the colour.
 func (l Live) Has(c Color) bool { return l&(1<<c) != 0 }
 
-// Caller is what Decide has to know of the process that decides.
+// Caller describes the process that decides.
 type Caller struct {
-	Service   string
-	Color     Color
-	Lane      string // "": in none
-	Converged bool   // follows the rules and sees it; only then may whenEmpty: fail refuse a call
+	Service string
+	Color   Color
+	Lane    string // "": the process is in no lane
+	// Converged reports that the process follows the rules and sees their effect. Only then does
+	// Decide refuse calls because of whenEmpty: fail.
+	Converged bool
 }
 
-// Request is what Decide has to know of a request.
+// Request describes the request to decide.
 type Request struct {
-	Carried    []Decision // made so far: at the root, or on the way
+	Carried    []Decision // earlier decisions for the request
 	Seed       Seed
-	Lane       string     // that it is in; "": none
+	Lane       string     // lane of the request; "": none
 	Attributes Attributes // at the root only
-	// Now is the clock for rules that hold at times or expire; without one, they do not.
+	// Now is the clock for rules with time conditions or an expiry. If it is nil, they do not
+	// match.
 	Now func() time.Time
 }
 
-// Decide says which colour of service a call goes to. It is a pure function: the
-// same arguments give the same answer in every process, and it allocates
-// nothing.
+// Decide returns the colour for a call to service. It is a pure function: the same arguments give
+// the same result in every process. It does not allocate.
 //
-//  1. The service is in no active channel: the zero Decision. (One decided at a
-//     newer revision than these rules is obeyed.)
-//  2. The caller is itself of the channel: its own colour, whatever is carried.
-//  3. The colour that the request carries.
-//  4. Otherwise the decision is made now, and late.
-//  5. The colour is not live, that is, not registered by the rules or not seen
-//     by the caller: whenEmpty says the other colour, for this call only, or
-//     to refuse. Where no colour is live, any instance.
+// The first rule that applies decides:
 //
-// Caller and live are those of the process that makes the call.
+//  1. The service is in no active channel: the zero Decision. Exception: Decide follows a
+//     carried decision that was made at a newer revision than these rules have.
+//  2. The caller belongs to the same channel: the caller's own colour, even if the request
+//     carries another one.
+//  3. The request carries a decision for the channel: that colour.
+//  4. Otherwise Decide makes the decision now, with the reason [Late].
+//
+// If the decided colour is not live, whenEmpty defines the result: the other colour for this call
+// only, or a refused call. A colour is live if the rules have it registered and the caller sees
+// an instance of it. If no colour is live, the call may go to any instance.
+//
+// caller and live describe the process that makes the call.
 func (r *Rules) Decide(caller Caller, service string, req Request, live Live) Decision {
 	c := r.owner[service]
 	if c == nil {
@@ -131,8 +134,8 @@ func (r *Rules) Decide(caller Caller, service string, req Request, live Live) De
 	return correct(d, c.Channel, caller, live)
 }
 
-// decideIdle obeys a decision that was made at a newer revision of a channel
-// than these rules have, for a service that the channel lists.
+// decideIdle handles a service that belongs to no active channel. It follows a carried decision
+// if that was made at a newer revision of a channel that lists the service.
 func (r *Rules) decideIdle(service string, req Request, live Live) Decision {
 	if len(req.Carried) == 0 {
 		return Decision{}
@@ -146,8 +149,8 @@ func (r *Rules) decideIdle(service string, req Request, live Live) Decision {
 	return Decision{}
 }
 
-// Newer reports whether the request was decided somewhere by newer rules than
-// these: the caller should refresh.
+// Newer reports whether a carried decision was made at a newer revision than these rules have.
+// The caller should then call [Client.Refresh].
 func (r *Rules) Newer(carried []Decision) (channel string, revision int64, newer bool) {
 	for i := range carried {
 		ch := r.byName[carried[i].Channel]
@@ -158,9 +161,9 @@ func (r *Rules) Newer(carried []Decision) (channel string, revision int64, newer
 	return "", 0, false
 }
 
-// DecideRoot makes the decisions of a request at its root, for every active
-// channel at once and without looking at what is live, and appends them to
-// into. Decisions that the request carries already stay as they are.
+// DecideRoot decides a request at its root for all active channels and appends the decisions to
+// into. It does not check which colours are live. It keeps decisions that the request already
+// carries.
 func (r *Rules) DecideRoot(caller Caller, req Request, into []Decision) []Decision {
 	for _, c := range r.active {
 		if _, found := Find(req.Carried, c.Name); found {
@@ -175,11 +178,10 @@ func (r *Rules) DecideRoot(caller Caller, req Request, into []Decision) []Decisi
 	return into
 }
 
-// Arrive gives the decisions that hold below a process once a request has
-// reached it, appended to into: a process of an active channel puts its own
-// colour in place of a carried one ([Arrived]) or of none ([OwnColor]); other
-// active channels that the request does not name are decided now ([Late]); the
-// rest is kept.
+// Arrive returns the decisions for all further calls of a request that has reached this process,
+// appended to into. If the process belongs to an active channel, its own colour replaces the
+// carried one ([Arrived]) or a missing one ([OwnColor]). Arrive decides now for other active
+// channels that the request has no decision for ([Late]), and keeps the remaining decisions.
 func (r *Rules) Arrive(caller Caller, req Request, into []Decision) []Decision {
 	mine := r.owner[caller.Service]
 	if caller.Color == Neutral {
@@ -218,7 +220,7 @@ func own(c *compiled, color Color, carried Decision, found bool) Decision {
 	return d
 }
 
-// decide runs the channel's rules: pass, entry, key, share.
+// decide applies the channel's rules in this order: pass, entry rules, key, share.
 func (c *compiled) decide(req Request) Decision {
 	d := Decision{Channel: c.Name, Revision: c.Revision, Reason: ByShare}
 	d.Color = split(uint32(mix(uint64(req.Seed)^c.salt)>>32), c.Share)
@@ -233,7 +235,7 @@ func (c *compiled) decide(req Request) Decision {
 	return d
 }
 
-// ask decides by what the request has; Neutral if that settles nothing.
+// ask decides by the attributes of the request. It returns Neutral if they do not decide it.
 func (c *compiled) ask(asked *condition.Request) (color Color, reason Reason, ignored Ignored) {
 	var seen condition.Values
 	if len(c.passes.guests) > 0 {
@@ -257,9 +259,9 @@ func (c *compiled) ask(asked *condition.Request) (color Color, reason Reason, ig
 	return Neutral, ByShare, ignored
 }
 
-// correct settles what a call does whose decided colour is not live.
+// correct defines the result of a call if its decided colour is not live.
 func correct(d Decision, ch *Channel, caller Caller, live Live) Decision {
-	newer := d.Revision > ch.Revision // the decider knows more than these rules
+	newer := d.Revision > ch.Revision // the deciding process had newer rules than this one
 	isLive := func(c Color) bool { return live.Has(c) && (newer || ch.StageOf(c) >= Registered) }
 	other := d.Color.Other()
 	switch {
@@ -268,14 +270,14 @@ func correct(d Decision, ch *Channel, caller Caller, live Live) Decision {
 		d.Refused, d.Reason = true, Empty
 	case isLive(other):
 		d.Color, d.Reason = other, Corrected
-	default: // nothing that should serve is seen: whatever is there
+	default: // no usable colour is visible: any instance
 		d.Color, d.Reason = Neutral, Empty
 	}
 	return d
 }
 
-// split puts blue at the lower end and green at the upper end of the 2^32 points
-// of the hash, so that a growing share only ever adds requests to its colour.
+// split assigns the 2^32 points of the hash from the lower end to blue and from the upper end to
+// green. So a growing share adds requests to its colour and never removes any.
 func split(point uint32, share PerColor[int]) Color {
 	if uint64(point)*uint64(share.Blue+share.Green) < uint64(share.Blue)<<32 {
 		return Blue
@@ -283,8 +285,8 @@ func split(point uint32, share PerColor[int]) Color {
 	return Green
 }
 
-// mix spreads 64 bits evenly (the finalizer of SplitMix64). It is part of the
-// contract between versions: processes must agree on it.
+// mix distributes 64 bits evenly (the finalizer of SplitMix64). It must never change, because
+// processes of all versions must get the same result.
 func mix(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
@@ -292,7 +294,7 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// hashString is FNV-1a with a final mix.
+// hashString returns the FNV-1a hash, with a final mix.
 func hashString(s string) uint64 {
 	h := uint64(14695981039346656037)
 	for i := 0; i < len(s); i++ {

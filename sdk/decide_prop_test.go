@@ -58,7 +58,7 @@ func genCaller(t *rapid.T) Caller {
 	}
 }
 
-// TestDecideProperties states section by section what every decision must obey.
+// TestDecideProperties checks the rules that every decision must obey.
 func TestDecideProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, caller, trail := genRules(t), genCaller(t), genCarried(t)
@@ -112,7 +112,7 @@ func checkDecision(t *rapid.T, d Decision, ch *Channel, caller Caller, live Live
 	}
 }
 
-// TestRootPinsAll: after the root, no hop that knows the same rules decides anew.
+// TestRootPinsAll: after the root, no process with the same rules changes a decision.
 func TestRootPinsAll(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := genRules(t)
@@ -143,8 +143,8 @@ func TestRootPinsAll(t *testing.T) {
 	})
 }
 
-// TestArriveKeepsToOwnColor: below a coloured process of a channel, everything
-// is on its colour.
+// TestArriveKeepsToOwnColor: after a request has reached a coloured process of a channel, all its
+// further calls in the channel use that colour.
 func TestArriveKeepsToOwnColor(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, caller, trail := genRules(t), genCaller(t), genCarried(t)
@@ -189,7 +189,7 @@ func TestGrowingShareOnlyAdds(t *testing.T) {
 func TestSplitEdges(t *testing.T) {
 	tests := []struct {
 		share     PerColor[int]
-		low, high Color // of the least and the greatest point
+		low, high Color // of the lowest and the highest point
 	}{
 		{PerColor[int]{0, 1}, Green, Green},
 		{PerColor[int]{1, 0}, Blue, Blue},
@@ -208,9 +208,9 @@ func TestSplitEdges(t *testing.T) {
 	}
 }
 
-// TestShareExact compares the split of many seeds, drawn as they come (one after
-// the other, and from trace ids), with the share: chi-square, one degree of
-// freedom, 10.83 is p = 0.001; the seeds are fixed, so the test cannot flicker.
+// TestShareExact compares the split of many seeds with the share. The seeds are consecutive
+// numbers and trace IDs. The test is chi-square with one degree of freedom; 10.83 is p = 0.001.
+// The seeds are fixed, so the test is deterministic.
 func TestShareExact(t *testing.T) {
 	const n = 200_000
 	seeds := map[string]func(i int) Seed{
@@ -248,8 +248,8 @@ func checkSplit(t *testing.T, blue, n int, s PerColor[int]) {
 	}
 }
 
-// TestChannelsIndependent: what one channel decides says nothing about another,
-// by seed and by key.
+// TestChannelsIndependent: the decisions in two channels are statistically independent, by seed
+// and by key.
 func TestChannelsIndependent(t *testing.T) {
 	keyed := func(c *Channel) { c.Key = "user" }
 	for name, edit := range map[string]func(*Channel){"seed": func(*Channel) {}, "key": keyed} {
@@ -269,8 +269,8 @@ func TestChannelsIndependent(t *testing.T) {
 	}
 }
 
-// TestSameInEveryProcess pins the hash: processes of different versions must
-// agree on it. A change here breaks running estates.
+// TestSameInEveryProcess pins the hash: processes of different versions must get the same result.
+// A change here breaks running installations.
 func TestSameInEveryProcess(t *testing.T) {
 	if got, want := SeedOf([16]byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}), goldenSeed; got != want {
 		t.Errorf("SeedOf = %d, want %d", got, want)

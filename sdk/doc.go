@@ -1,19 +1,18 @@
-// Package sdk holds the traffic rules of a blue-green release and the one pure
-// function that everything else follows: [Rules.Decide].
+// Package sdk defines the traffic rules of a blue-green release. [Rules.Decide] applies them; it
+// is a pure function.
 //
-// A [Channel] is a named list of services that are released together. Each
-// service's cluster is split for good into a blue and a green half ([Color]).
-// While a channel is active, every request is decided once, where it enters,
-// for blue or for green, and stays there.
+// A [Channel] is a named list of services that are released together. The instances of each
+// service are split permanently into a blue and a green half ([Color]). While a channel is
+// active, every request gets its colour once, at its root, and keeps it.
 //
-// A [Client] loads the rules from a [Source] (package sdk/nacos for Nacos;
-// [NewMemorySource] and [NewFileSource] for tests and laptops), keeps the last
-// good ones in a file, tells subscribers of changes in order, and reports what
-// this process does ([Report]).
+// A [Client] loads the rules from a [Source], keeps the last good rules in a file, notifies
+// subscribers of changes in order, and reports the state of this process ([Report]). Package
+// sdk/nacos reads the rules from Nacos; [NewMemorySource] and [NewFileSource] are for tests and
+// local development.
 //
-// Most programs never decide anything themselves: they create a Client and hand
-// it to an adapter such as package rpc. Programs that split traffic by hand use
-// [Client.Rules] and [Rules.Decide].
+// Most programs never decide anything themselves: they create a Client and pass it to an adapter
+// such as package rpc. Programs that split traffic themselves use [Client.Rules] and
+// [Rules.Decide].
 //
-// The package knows no middleware and links none.
+// The package does not depend on any middleware.
 package sdk

@@ -8,40 +8,42 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// EntryRule sends requests to a colour by their attributes, before the share is
-// looked at. All conditions must hold. Rules are tried in their order; one for a
-// colour without a share, and one that has expired, is left out.
+// EntryRule sends requests with certain attributes to a colour, before the share decides. All
+// conditions must match. The rules are evaluated in order. A rule is skipped if its colour has no
+// share or if it has expired.
 type EntryRule struct {
 	Name    string      `yaml:"name" json:"name"`
 	Comment string      `yaml:"comment,omitempty" json:"comment,omitempty"`
 	When    []Condition `yaml:"when" json:"when"`
 	Color   Color       `yaml:"color" json:"color"`
-	Owner   string      `yaml:"owner,omitempty" json:"owner,omitempty"` // who answers for it
+	Owner   string      `yaml:"owner,omitempty" json:"owner,omitempty"` // person or team that is responsible for the rule
 	Expires time.Time   `yaml:"expires,omitempty" json:"expires,omitzero"`
 }
 
-// Condition is one question about a request, see package condition.
+// Condition is a condition on a request; see package condition.
 type Condition = condition.Condition
 
-// Ignored is what of a request its root could not use. It never travels.
+// Ignored tells why the root could not use a part of the request. It does not travel with the
+// request.
 type Ignored uint8
 
-// What can be ignored.
+// The reasons, as bits.
 const (
-	// IgnoredAttribute says that an entry rule was left undecided, for want of an
-	// attribute or because it is not of the kind that is asked for.
+	// IgnoredAttribute means that an entry rule could not be evaluated, because an attribute is
+	// missing or has the wrong type.
 	IgnoredAttribute Ignored = 1 << iota
-	IgnoredForged            // a pass that nobody has signed who may, or that is none
-	IgnoredExpired           // a pass that has ended
-	IgnoredGuest             // a pass of somebody who is not, or no longer, a guest
-	IgnoredOut               // a pass for a colour that is out
-	IgnoredLane              // a lane that is not there, or takes no new requests
+	IgnoredForged            // the pass is malformed or has no valid signature
+	IgnoredExpired           // the pass has expired
+	IgnoredGuest             // the guest is not, or no longer, on the guest list
+	IgnoredOut               // the pass is for a colour that is out
+	IgnoredLane              // the lane does not exist or accepts no new requests
 )
 
-// String names the last of the above that applies.
+// String returns the name of the highest bit that is set.
 func (i Ignored) String() string {
 	return [...]string{"", "attribute", "forged-pass", "expired-pass", "unknown-guest", "colour-out", "unknown-lane"}[min(bits.Len8(uint8(i)), 6)]
 }
@@ -54,14 +56,14 @@ type entry struct {
 	test    condition.Test
 }
 
-// The prefixes of the reasons of entry rules. The second is that of rules that draw
-// lots: they follow the seed, so another request of the same user may differ.
+// Prefixes of the reasons of entry rules. chancePrefix is for rules with a random condition: they
+// use the seed, so another request of the same user may get another result.
 const (
 	entryPrefix  = "entry:"
 	chancePrefix = "chance:"
 )
 
-// compile makes of the channel's rules what is asked for each request.
+// compile prepares the channel's rules for fast evaluation.
 func (c *compiled) compile(lists map[string]*condition.List) (errs []error) {
 	compiler := &condition.Compiler{Lists: func(name string) *condition.List { return lists[name] }}
 	if c.Key != "" {
@@ -76,6 +78,7 @@ func (c *compiled) compile(lists map[string]*condition.List) (errs []error) {
 			errs = append(errs, &FieldError{Field: fmt.Sprintf("entry[%d]", i), Err: err})
 			continue
 		}
+		errs = append(errs, unknownZones(fmt.Sprintf("entry[%d].when", i), rule.When)...)
 		prefix := entryPrefix
 		walk(rule.When, func(q *Condition) {
 			if q.Chance != 0 {
@@ -93,14 +96,29 @@ func (c *compiled) compile(lists map[string]*condition.List) (errs []error) {
 	return errs
 }
 
+// unknownZones returns an error for each time zone that this process does not know. Conditions
+// with such a zone match nothing here, but may match in other processes.
+func unknownZones(field string, when []Condition) (errs []error) {
+	walk(when, func(q *Condition) {
+		if q.Time == nil {
+			return
+		}
+		if _, err := time.LoadLocation(q.Time.Zone); err != nil {
+			errs = append(errs, &FieldError{Field: field, Err: fmt.Errorf("%s matches nothing in this process: %w", q, err)})
+		}
+	})
+	return errs
+}
+
 func walk(when []Condition, f func(*Condition)) {
 	for i := range when {
 		when[i].Walk(f)
 	}
 }
 
-// drawnBy is what values are put on the line of percentages by, beside the channel's
-// name: releases choose independently of each other, unless the channel has a salt.
+// drawnBy returns the text that is hashed together with the channel's name to place values on the
+// scale of percentages. By default it is the release ID, so that each release selects
+// independently; a salt replaces it.
 func (c *Channel) drawnBy() string {
 	if c.Salt != "" {
 		return c.Salt
@@ -108,7 +126,7 @@ func (c *Channel) drawnBy() string {
 	return c.Release.ID
 }
 
-// match finds the first entry rule that holds.
+// match returns the first entry rule that matches.
 func (c *compiled) match(r *condition.Request, seen *condition.Values) (e *entry, ignored Ignored) {
 	for _, e := range c.shortlist.among(c.entry, r, seen) {
 		if c.Share.Of(e.color) == 0 {
@@ -130,18 +148,18 @@ func (e *entry) expired(now func() time.Time) bool {
 	return !e.expires.IsZero() && (now == nil || !now().Before(e.expires))
 }
 
-// EntryView is an entry rule held against a request, for people.
+// EntryView is the result of an entry rule for a request, for display.
 type EntryView struct {
 	Rule    string           `json:"rule"`
 	Color   Color            `json:"color"`
 	Answer  string           `json:"answer"`            // yes, no or unknown
-	Skipped string           `json:"skipped,omitempty"` // why it is not asked
+	Skipped string           `json:"skipped,omitempty"` // reason for skipping the rule
 	Lines   []condition.Line `json:"lines"`
 }
 
-// ExplainEntry holds every entry rule of a channel against a request, with the values
-// that it sees. The first one that says yes and is not skipped decides. The rings
-// follow: that of the tenant says yes.
+// ExplainEntry evaluates every entry rule of a channel for a request and returns the results with
+// the values that the rules see. The first rule with the answer "yes" that is not skipped
+// decides. The rings follow the rules; the answer is "yes" for the ring of the tenant.
 func (r *Rules) ExplainEntry(channel string, req Request) []EntryView {
 	i := slices.IndexFunc(r.active, func(c *compiled) bool { return c.Name == channel })
 	if i < 0 {
@@ -162,7 +180,7 @@ func (r *Rules) ExplainEntry(channel string, req Request) []EntryView {
 	return append(views, c.explainRings(&asked)...)
 }
 
-// asked is the request as conditions see it.
+// asked returns the request in the form that conditions take.
 func (req *Request) asked() condition.Request {
 	return condition.Request{Attributes: req.Attributes, Seed: uint32(req.Seed), Now: req.Now}
 }
@@ -171,7 +189,7 @@ func (c *Channel) validateEntry(v *validator) {
 	names := map[string]bool{}
 	for i, e := range c.Entry {
 		field := fmt.Sprintf("entry[%d]", i)
-		v.check(channelName.MatchString(e.Name), field+".name", "bad name %q", e.Name)
+		v.check(channelName.MatchString(e.Name), field+".name", "bad name %q: %v", e.Name, value.FlawOf(e.Name, channelName))
 		v.check(!names[e.Name], field+".name", "%q stands twice", e.Name)
 		names[e.Name] = true
 		v.check(e.Color != Neutral, field+".color", "must be blue or green")
@@ -189,15 +207,15 @@ func (c *Channel) validateCondition(v *validator, field string, q *Condition) {
 	})
 }
 
-// knows reports whether an attribute may be asked for: any, unless the document says
-// which there are.
+// knows reports whether rules may use the attribute. All attributes are allowed if the document
+// lists none.
 func (c *Channel) knows(attribute string) bool {
 	return len(c.Attributes) == 0 || slices.Contains(c.Attributes, attribute)
 }
 
-// Review reports what is valid but cannot be meant: rules that never match, that an
-// earlier one leaves no request, or that have expired. Each is a [*FieldError],
-// several are joined.
+// Review returns errors for rules that are valid but useless: rules that never match, that get no
+// requests because of an earlier rule, or that have expired. Each is a [*FieldError]; several are
+// joined.
 func (c *Channel) Review(now time.Time) error {
 	var v validator
 	for i := range c.Entry {
@@ -222,8 +240,9 @@ func (c *Channel) Review(now time.Time) error {
 	return errors.Join(v.errs...)
 }
 
-// ReviewChannel reads a channel's document as a publisher does and reviews it. Its
-// errors name the lines. The channel is returned with errors of the review only.
+// ReviewChannel parses a channel's document like [ParseChannelStrict] and reviews it. The errors
+// contain the line numbers. The channel is nil if parsing fails; it is returned together with
+// errors of the review.
 func ReviewChannel(doc string, now time.Time) (*Channel, error) {
 	ch, root, err := readChannel(doc, true)
 	if err != nil {

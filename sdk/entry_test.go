@@ -27,7 +27,7 @@ func TestEntry(t *testing.T) {
 		name  string
 		rules *Rules
 		attrs Attributes
-		color Color // Neutral: not by an entry rule
+		color Color // Neutral: no entry rule decides
 		why   Reason
 	}{
 		{"in", rulesOf(channel(entries(staff, lab), share(1, 9999))), attributes("user", "ann"), Blue, "entry:staff"},
@@ -51,19 +51,20 @@ func TestEntry(t *testing.T) {
 	}
 }
 
-// TestKeySticks: with a key, a user stays on his colour whatever the seed is, and
-// a growing share only ever takes users over.
+// TestKeySticks: with a key, a user keeps the same colour for every seed, and a growing share
+// only adds users to its colour.
 func TestKeySticks(t *testing.T) {
+	const users = 4000
 	keyed := func(c *Channel) { c.Key = "user" }
 	decide := func(r *Rules, user string, seed int) Decision {
 		return r.DecideRoot(Caller{}, Request{Seed: Seed(seed), Attributes: attributes("user", user)}, nil)[0]
 	}
 	colors := map[string]Color{}
 	blue := 0
-	for _, s := range []int{5, 20, 50, 100} {
+	for _, s := range []int{1, 2, 4, 8, 16, 32, 64, 100} {
 		r := rulesOf(channel(keyed, share(s, 100-s), stage(Full, Full)))
 		blue = 0
-		for u := range 1000 {
+		for u := range users {
 			user := "user-" + strconv.Itoa(u)
 			d := decide(r, user, u)
 			for seed := range 5 {
@@ -83,8 +84,8 @@ func TestKeySticks(t *testing.T) {
 			}
 		}
 	}
-	if blue != 1000 {
-		t.Errorf("%d of 1000 users are blue at 100:0", blue)
+	if blue != users {
+		t.Errorf("%d of %d users are blue at 100:0", blue, users)
 	}
 	r := rulesOf(channel(keyed))
 	for name, attrs := range map[string]Attributes{"none": nil, "other": attributes("x", "y"), "empty": attributes("user", "")} {

@@ -16,8 +16,7 @@ func checkout(revision int64, blue, green int) *sdk.Channel {
 	}
 }
 
-// A request is decided once, at its root, and keeps its colour from there on,
-// also when the share has changed meanwhile.
+// A request is decided once, at its root. It keeps its colour even if the share changes later.
 func ExampleRules_Decide() {
 	rules := sdk.NewRules(sdk.FromSource, sdk.Index{}, []*sdk.Channel{checkout(1, 0, 100)})
 	gateway := sdk.Caller{Service: "gateway"}
@@ -28,7 +27,7 @@ func ExampleRules_Decide() {
 	d := rules.Decide(gateway, "payment", request, sdk.LiveOf(sdk.Blue, sdk.Green))
 	fmt.Println(d.Color, d.Reason, d.Revision)
 
-	// For the caller, green has no instance any more: this call goes to blue.
+	// The caller no longer sees an instance of green: this call goes to blue.
 	d = rules.Decide(gateway, "payment", request, sdk.LiveOf(sdk.Blue))
 	fmt.Println(d.Color, d.Reason, d.Crossing())
 	// Output:
@@ -36,7 +35,7 @@ func ExampleRules_Decide() {
 	// blue corrected true
 }
 
-// A client on rules in memory, as in a unit test, and a change of them.
+// A client with rules in memory, as in a unit test, receives a change.
 func ExampleClient_Subscribe() {
 	source, err := sdk.NewMemorySource(checkout(1, 1, 1))
 	if err != nil {

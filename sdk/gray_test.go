@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// hundred are rules of which a request of user meets the last one.
+// hundred returns 100 rules. A request of the user matches only the last one.
 func hundred(user string) (rules []EntryRule) {
 	for i := range 100 {
 		who := fmt.Sprintf("user-%d", i)
@@ -88,8 +88,8 @@ func TestWhatIsIgnoredIsTold(t *testing.T) {
 	}
 }
 
-// TestReleasesChooseApart: who is first in one release is not first in the next, unless
-// the channel has a salt.
+// TestReleasesChooseApart: each release begins with different users, unless the channel has a
+// salt.
 func TestReleasesChooseApart(t *testing.T) {
 	first := func(release, salt string) map[int]bool {
 		r := rulesOf(channel(share(10, 90), func(c *Channel) { c.Key, c.Release.ID, c.Salt = "user", release, salt }))
@@ -110,7 +110,7 @@ func TestReleasesChooseApart(t *testing.T) {
 		return n
 	}
 	one, two := first("one", ""), first("two", "")
-	if n := common(one, two); n < 50 || n > 150 { // a tenth of a tenth, by chance
+	if n := common(one, two); n < 50 || n > 150 { // expected by chance: 10 % of 10 %
 		t.Errorf("%d of %d users are first in both releases, want about 100", n, len(one))
 	}
 	one, two = first("one", "for good"), first("two", "for good")
@@ -143,7 +143,8 @@ func TestReviewNamesTheLine(t *testing.T) {
 			}
 		})
 	}
-	// A process follows what can only not be meant: else it would miss an abort, too.
+	// A process must accept rules that are valid but useless. Otherwise it would also miss an
+	// abort.
 	if _, err := ParseChannel(head + tests[0].text); err != nil {
 		t.Errorf("a shadowed rule: %v", err)
 	}
@@ -162,8 +163,8 @@ func putList(t *testing.T, s *MemorySource, revision int64, ids string) {
 	s.Put(ListDataID("friends"), doc)
 }
 
-// TestListsAreFollowed: a process reads the lists that its rules name, and follows
-// them; one that is broken leaves the last good one in force.
+// TestListsAreFollowed: a process reads the lists that its rules name and follows them. If a new
+// version is invalid, the last good one stays in force.
 func TestListsAreFollowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		friends := EntryRule{Name: "friends", Color: Blue, When: []Condition{{Attribute: "user", List: "friends"}}}
@@ -204,10 +205,20 @@ func TestListsAreFollowed(t *testing.T) {
 		if p := c.Rules().Problems(); len(p) != 1 || !errors.Is(p[0].Err, ErrGoesBack) {
 			t.Errorf("problems %v, want the older one", p)
 		}
+		putList(t, source, 2, "ann")
+		is("with other ids at the same revision", "bob", "entry:friends")
+		if p := c.Rules().Problems(); len(p) != 1 || !errors.Is(p[0].Err, ErrSameRev) {
+			t.Errorf("problems %v, want the same revision", p)
+		}
+		putList(t, source, 2, "bob")
+		is("with the list that was there", "bob", "entry:friends")
+		if p := c.Rules().Problems(); len(p) != 0 {
+			t.Errorf("problems %v, want none", p)
+		}
 	})
 }
 
-// What the shortlist leaves out would have said no.
+// The shortlist excludes only rules that do not match.
 func TestShortlistChangesNothing(t *testing.T) {
 	attribute := rapid.SampledFrom([]string{"user", "city", "tenant"})
 	value := rapid.SampledFrom([]string{"", "a", "b", "c", "d", "e"})

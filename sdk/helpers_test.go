@@ -53,8 +53,8 @@ func indexOf(rev int64, channels map[string]int64) *Index {
 	return &Index{APIVersion: APIVersion, Revision: rev, Channels: channels}
 }
 
-// world is a client on a memory source, inside a synctest bubble.
-type world struct {
+// testClient is a client on a memory source, inside a synctest bubble.
+type testClient struct {
 	t      *testing.T
 	source *countingSource
 	client *Client
@@ -62,7 +62,7 @@ type world struct {
 	index  *Index
 }
 
-// countingSource counts loads, can lose pushes and refuse single documents.
+// countingSource counts loads. It can drop pushes and fail for single documents.
 type countingSource struct {
 	*MemorySource
 	mu    sync.Mutex
@@ -136,14 +136,14 @@ func (b *syncBuffer) count(sub string) int {
 
 var blueOrder = Identity{Service: "order", Color: Blue}
 
-// newWorld prepares a source with the channels; start starts the client.
-func newWorld(t *testing.T, channels ...*Channel) *world {
+// newTestClient prepares a source with the channels; start starts the client.
+func newTestClient(t *testing.T, channels ...*Channel) *testClient {
 	t.Helper()
 	memory, err := NewMemorySource(channels...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{t: t, log: &syncBuffer{}, index: indexOf(1, map[string]int64{})}
+	w := &testClient{t: t, log: &syncBuffer{}, index: indexOf(1, map[string]int64{})}
 	w.source = &countingSource{MemorySource: memory, loads: map[string]int{}, fail: map[string]bool{}}
 	for _, ch := range channels {
 		w.index.Channels[ch.Name] = ch.Revision
@@ -151,14 +151,14 @@ func newWorld(t *testing.T, channels ...*Channel) *world {
 	return w
 }
 
-func (w *world) options(opts ...Option) []Option {
+func (w *testClient) options(opts ...Option) []Option {
 	return append([]Option{
 		WithLogger(slog.New(slog.NewTextHandler(w.log, nil))), WithLastGoodFile(""),
 		WithJitter(func(time.Duration) time.Duration { return 0 }),
 	}, opts...)
 }
 
-func (w *world) start(opts ...Option) *Client {
+func (w *testClient) start(opts ...Option) *Client {
 	w.t.Helper()
 	c, err := NewClient(blueOrder, w.source, w.options(opts...)...)
 	if err != nil {
@@ -168,8 +168,8 @@ func (w *world) start(opts ...Option) *Client {
 	return c
 }
 
-// loaded waits, outside a bubble, until rules are there.
-func (w *world) loaded() {
+// loaded blocks until rules are available. It is for use outside a synctest bubble.
+func (w *testClient) loaded() {
 	w.t.Helper()
 	select {
 	case <-w.client.loaded:
@@ -178,30 +178,30 @@ func (w *world) loaded() {
 	}
 }
 
-func (w *world) stop() {
+func (w *testClient) stop() {
 	w.t.Helper()
 	if err := w.client.Shutdown(w.t.Context()); err != nil {
 		w.t.Errorf("Shutdown: %v", err)
 	}
 }
 
-// publish puts the channel's document and then the index, as control does.
-func (w *world) publish(ch *Channel) {
+// publish puts the channel's document and then the index, in the same order as control.
+func (w *testClient) publish(ch *Channel) {
 	w.t.Helper()
 	w.put(ch)
 	w.index.Channels[ch.Name] = ch.Revision
 	w.putIndex()
 }
 
-func (w *world) put(ch *Channel) { w.source.Put(ChannelDataID(ch.Name), document(w.t, ch)) }
+func (w *testClient) put(ch *Channel) { w.source.Put(ChannelDataID(ch.Name), document(w.t, ch)) }
 
-func (w *world) putIndex() {
+func (w *testClient) putIndex() {
 	w.index.Revision++
 	w.source.Put(IndexDataID, document(w.t, w.index))
 }
 
-// following checks the revision of channel shop that the client follows; 0: none.
-func (w *world) following(want int64) {
+// following checks the revision of channel shop that the client follows; 0: no channel.
+func (w *testClient) following(want int64) {
 	w.t.Helper()
 	synctest.Wait()
 	got := int64(0)
@@ -213,8 +213,8 @@ func (w *world) following(want int64) {
 	}
 }
 
-// problem checks that the one problem of the rules mentions want; "" wants none.
-func (w *world) problem(want string) {
+// problem checks that the rules have one problem that contains want; "" means no problem.
+func (w *testClient) problem(want string) {
 	w.t.Helper()
 	synctest.Wait()
 	problems := w.client.Rules().Problems()

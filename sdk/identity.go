@@ -8,9 +8,11 @@ import (
 	"os"
 	"runtime/debug"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// The environment variables that say who a process is.
+// Environment variables that define the identity of a process.
 const (
 	EnvColor   = "BLUE_GREEN_COLOR"   // blue or green; unset: neutral
 	EnvService = "BLUE_GREEN_SERVICE" // the service; unset: the application's own name
@@ -21,41 +23,50 @@ const (
 // name are both set and differ.
 var ErrServiceNames = errors.New("two different service names")
 
+// ErrServiceName is returned for a service name that no channel can have.
+var ErrServiceName = errors.New("bad service name")
+
 var errNoService = errors.New("no service name")
 
-// Guarded is the version of a process that speaks for others, which have no SDK: what
-// they run is not known.
+// Guarded is the version of a process that reports on behalf of external instances. These have no
+// SDK, so their version is unknown.
 const Guarded = "guarded"
 
-// Identity says who a process is. It never changes in the life of a process.
+// Identity identifies a process. It never changes in the life of a process.
 type Identity struct {
 	Service string    // the application that is deployed and restarted as one
-	Color   Color     // its half of the service's cluster
-	Lane    string    // the lane that it serves; "": the baseline
-	Version string    // what is deployed; informational
+	Color   Color     // half of the service that the process belongs to
+	Lane    string    // lane that the process serves; "": the baseline
+	Version string    // deployed version; informational
 	Host    string    // host name
 	PID     int       // process id on Host
-	Boot    string    // random, new at each start
+	Boot    string    // random ID, new at each start
 	Start   time.Time // when the process started
 }
 
-// IdentityFromEnv builds the identity of this process. application is the name
-// that the program gives itself (dubbo's application.name) and may be empty if
-// BLUE_GREEN_SERVICE is set. The error wraps [ErrUnknownColor] or
-// [ErrServiceNames], [ErrLaneName] or [ErrLaneAndColor]; a process that gets one must
-// not start.
+// IdentityFromEnv builds the identity of this process from the environment. application is the
+// name that the program gives itself (dubbo's application.name); it may be empty if
+// BLUE_GREEN_SERVICE is set. White space around the variables' values is removed. The error wraps
+// [ErrUnknownColor], [ErrServiceNames], [ErrServiceName], [ErrLaneName] or [ErrLaneAndColor]; a
+// process that gets an error must not start.
 func IdentityFromEnv(application string) (Identity, error) {
-	color, err := ParseColor(os.Getenv(EnvColor))
+	color, err := ParseColor(value.Getenv(EnvColor))
 	if err != nil {
 		return Identity{}, fmt.Errorf("%s: %w", EnvColor, err)
 	}
-	lane := os.Getenv(EnvLane)
+	lane := value.Getenv(EnvLane)
 	if err := checkPlace(color, lane); err != nil {
 		return Identity{}, fmt.Errorf("%s: %w", EnvLane, err)
 	}
-	service, err := ServiceName(os.Getenv(EnvService), application)
+	fromEnv := value.Getenv(EnvService)
+	service, err := ServiceName(fromEnv, application)
 	if err != nil {
 		return Identity{}, err
+	}
+	// A neutral program may have any name: programs with such names worked before they used the
+	// SDK.
+	if chosen := fromEnv != "" || color != Neutral || lane != ""; chosen && !serviceName.MatchString(service) {
+		return Identity{}, fmt.Errorf("%w %q: %v; no channel can have it (want %s)", ErrServiceName, service, value.FlawOf(service, serviceName), serviceName)
 	}
 	host, err := os.Hostname()
 	if err != nil {
@@ -67,7 +78,7 @@ func IdentityFromEnv(application string) (Identity, error) {
 	}, nil
 }
 
-// checkPlace makes sure that a process has one place.
+// checkPlace returns an error if a process has both a lane and a colour, or a bad lane name.
 func checkPlace(color Color, lane string) error {
 	switch {
 	case lane == "":
@@ -78,13 +89,13 @@ func checkPlace(color Color, lane string) error {
 	return CheckLane(lane)
 }
 
-// Caller is the process as it decides.
+// Caller returns the identity in the form that [Rules.Decide] takes.
 func (id Identity) Caller() Caller {
 	return Caller{Service: id.Service, Color: id.Color, Lane: id.Lane}
 }
 
-// ServiceName settles a process's service from the environment's name and the
-// application's own. Both empty, or both set and different, is an error.
+// ServiceName returns the service name, given the name from the environment and the application's
+// own name. It returns an error if both are empty, or if both are set and differ.
 func ServiceName(fromEnv, application string) (string, error) {
 	switch {
 	case fromEnv == "" && application == "":
@@ -98,7 +109,7 @@ func ServiceName(fromEnv, application string) (string, error) {
 }
 
 func version() string {
-	if v := os.Getenv(EnvVersion); v != "" {
+	if v := value.Getenv(EnvVersion); v != "" {
 		return v
 	}
 	info, ok := debug.ReadBuildInfo()

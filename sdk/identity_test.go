@@ -21,7 +21,12 @@ func TestIdentityFromEnv(t *testing.T) {
 		{"colour empty", "", unset, "order", "order", Neutral, nil},
 		{"only the environment's name", "blue", "order", "", "order", Blue, nil},
 		{"unknown colour", "red", unset, "order", "", Neutral, ErrUnknownColor},
-		{"colour with a blank", "blue ", unset, "order", "", Neutral, ErrUnknownColor},
+		{"line ends of Windows", "blue\r", "order\r\n", "", "order", Blue, nil},
+		{"blanks at the ends", " green ", " order ", "order", "order", Green, nil},
+		{"colour with a blank inside", "bl ue", unset, "order", "", Neutral, ErrUnknownColor},
+		{"name that no channel can have", unset, "order api", "", "", Neutral, ErrServiceName},
+		{"program's name that no channel can have", "blue", unset, "order‐api", "", Neutral, ErrServiceName},
+		{"the same without a colour", unset, unset, "order‐api", "order‐api", Neutral, nil},
 		{"neutral is no colour to set", "neutral", unset, "order", "", Neutral, ErrUnknownColor},
 		{"two different names", "blue", "order", "payment", "", Neutral, ErrServiceNames},
 		{"no name", "blue", unset, "", "", Neutral, errNoService},
@@ -29,7 +34,7 @@ func TestIdentityFromEnv(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			for name, v := range map[string]string{EnvColor: tt.color, EnvService: tt.service} {
-				t.Setenv(name, v) // also restores it
+				t.Setenv(name, v) // also restores the variable after the test
 				if v == unset {
 					_ = os.Unsetenv(name)
 				}

@@ -9,10 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// EnvLane puts a process in a lane. It then belongs to no half of its service.
+// EnvLane is the environment variable with the lane of a process. A process in a lane has no
+// colour.
 const EnvLane = "BLUE_GREEN_LANE"
 
 // Errors of lanes in an [Identity].
@@ -21,17 +23,17 @@ var (
 	ErrLaneAndColor = errors.New("a process is in a lane or has a colour, not both")
 )
 
-// Lane is some services in versions of their own, beside everybody else's, the
-// baseline: a feature under test. A request that is in a lane goes to the lane's own
-// instances where it names the service, then to those of its parent, and to the
-// baseline for everything else. Lanes stand in the [Index] under their names.
+// Lane is a set of services that run in a version under test, next to the baseline, which is the
+// normal version of all services. A request in a lane goes to the lane's own instances if the
+// lane lists the service, otherwise to those of its parent lane, and otherwise to the baseline.
+// The [Index] contains the lanes by name.
 type Lane struct {
-	Parent   string   `yaml:"parent,omitempty" json:"parent,omitempty"` // another lane, that serves what this one does not
-	Services []string `yaml:"services,flow" json:"services"`            // those that have instances in the lane
-	// When sends requests into the lane by their attributes, where they begin. All
-	// conditions must hold. Without any, who enters is in Settings.LaneHeader.
+	Parent   string   `yaml:"parent,omitempty" json:"parent,omitempty"` // lane that handles the services that this lane does not list
+	Services []string `yaml:"services,flow" json:"services"`            // services with instances in the lane
+	// When selects requests for the lane by their attributes, at the root. All conditions must
+	// match. If it is empty, requests enter only through Settings.LaneHeader.
 	When []Condition `yaml:"when,omitempty" json:"when,omitempty"`
-	// Closing lanes are entered by no new request.
+	// Closing lanes accept no new requests.
 	Closing bool      `yaml:"closing,omitempty" json:"closing,omitempty"`
 	By      string    `yaml:"by,omitempty" json:"by,omitempty"`
 	At      time.Time `yaml:"at,omitempty" json:"at,omitzero"`
@@ -42,7 +44,7 @@ type Lane struct {
 type lane struct {
 	*Lane
 	name   string
-	has    map[string]bool // its services
+	has    map[string]bool // services of the lane
 	parent *lane
 	test   condition.Test // of When
 }
@@ -50,9 +52,9 @@ type lane struct {
 // laneRules are the compiled lanes.
 type laneRules struct {
 	all       map[string]*lane
-	when      []*lane // those that requests enter by their attributes, by name
+	when      []*lane // lanes with conditions, sorted by name
 	shortlist shortlist[lane]
-	header    condition.Attribute // where requests ask for a lane
+	header    condition.Attribute // header in which requests select a lane
 }
 
 func (r *Rules) compileLanes(lists map[string]*condition.List) {
@@ -78,6 +80,9 @@ func (r *Rules) compileLanes(lists map[string]*condition.List) {
 			r.problems = append(r.problems, Problem{Err: &FieldError{Field: "lanes." + name + ".when", Err: err}})
 			continue
 		}
+		for _, err := range unknownZones("lanes."+name+".when", def.When) {
+			r.problems = append(r.problems, Problem{Err: err})
+		}
 		r.lanes.when, when = append(r.lanes.when, l), append(when, def.When)
 	}
 	r.lanes.shortlist = newShortlist(r.lanes.when, when, compiler)
@@ -87,7 +92,7 @@ func (r *Rules) compileLanes(lists map[string]*condition.List) {
 	r.asks = r.asks || len(r.lanes.when) > 0 || r.index.Settings.LaneHeader != "" && len(r.lanes.all) > 0
 }
 
-// Lane returns a lane by its name.
+// Lane returns the lane with the name.
 func (r *Rules) Lane(name string) (Lane, bool) {
 	l := r.lanes.all[name]
 	if l == nil {
@@ -96,14 +101,14 @@ func (r *Rules) Lane(name string) (Lane, bool) {
 	return *l.Lane, true
 }
 
-// LaneHeader returns the header in which requests ask for a lane and are told on to
-// whoever routes by it; "" if there is none.
+// LaneHeader returns the header in which requests select a lane. Outgoing requests contain it
+// too, for proxies that route by it. It returns "" if there is none.
 func (r *Rules) LaneHeader() string { return r.index.Settings.LaneHeader }
 
-// EnterLane says which lane a request is in that carries none: the one that it asks
-// for, else that of the process where it begins, else the first, by name, whose
-// conditions it meets. One that is not there, or is closing, cannot be asked for; that
-// is told as [IgnoredLane].
+// EnterLane returns the lane for a request that carries none. The order is: the lane that the
+// request selects by header, the lane of the process at the root, the first lane by name whose
+// conditions match. If the header selects a lane that does not exist or is closing, EnterLane
+// ignores the header and returns [IgnoredLane].
 func (r *Rules) EnterLane(caller Caller, req Request) (name string, ignored Ignored) {
 	if req.Lane != "" || len(r.lanes.all) == 0 || req.Attributes == nil {
 		return firstOf(req.Lane, caller.Lane), 0
@@ -135,10 +140,10 @@ func firstOf(a, b string) string {
 	return b
 }
 
-// ServingLane says whose instances a call to service goes to, for a request in a lane:
-// that lane's, one of its parents', or "", the baseline's. live says whether the caller
-// sees an instance of the service in a lane. missed reports that a lane names the
-// service and has none.
+// ServingLane returns the lane that serves a call to service, for a request in the lane name:
+// that lane, one of its ancestors, or "" for the baseline. live reports whether the caller sees
+// an instance of the service in a lane. missed reports that a lane lists the service but has no
+// live instance.
 func (r *Rules) ServingLane(name, service string, live func(lane string) bool) (serving string, missed bool) {
 	for l := r.lanes.all[name]; l != nil; l = l.parent {
 		if !l.has[service] {
@@ -152,7 +157,8 @@ func (r *Rules) ServingLane(name, service string, live func(lane string) bool) (
 	return "", missed
 }
 
-// LaneProblem says why a process in a lane gets no requests of it; "" if it does.
+// LaneProblem returns the reason why a process in a lane gets none of the lane's requests; "" if
+// it gets them.
 func (r *Rules) LaneProblem(id Identity) string {
 	l := r.lanes.all[id.Lane]
 	switch {
@@ -166,7 +172,7 @@ func (r *Rules) LaneProblem(id Identity) string {
 	return ""
 }
 
-// inClosingLanes names the lanes that take no new requests, and have some here.
+// inClosingLanes returns the closing lanes that still have in-flight requests in this process.
 func (c *Client) inClosingLanes(rules *Rules) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(rules.lanes.all)) {
 		if rules.lanes.all[name].Closing && c.activity.Lane(name).InFlight(Neutral) > 0 {
@@ -176,19 +182,19 @@ func (c *Client) inClosingLanes(rules *Rules) (names []string) {
 	return names
 }
 
-// laneName fits into names of consumer groups and into headers.
+// laneName matches names that are valid in consumer group names and in headers.
 var laneName = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,31}$`)
 
-// CheckLane reports whether a name can be that of a lane: up to 32 lower-case letters,
-// digits and, after the first, "_" and "-"; and no colour.
+// CheckLane returns an error unless the name is valid for a lane: up to 32 lower-case letters,
+// digits, "_" and "-", with a letter or digit first. The name of a colour is not valid.
 func CheckLane(name string) error {
 	if color, err := ParseColor(name); !laneName.MatchString(name) || err == nil && color != Neutral {
-		return fmt.Errorf("%w %q (want %s)", ErrLaneName, name, laneName)
+		return fmt.Errorf("%w %q: %v (want %s)", ErrLaneName, name, value.FlawOf(name, laneName), laneName)
 	}
 	return nil
 }
 
-// headerName is a header as HTTP/2 and attachments write it.
+// headerName matches header names that are valid in HTTP/2 and in RPC attachments.
 var headerName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,63}$`)
 
 func (ix *Index) validateLanes(v *validator) {
@@ -201,7 +207,7 @@ func (ix *Index) validateLanes(v *validator) {
 		v.check(len(l.Services) > 0, field+".services", "a lane needs a service")
 		for i, s := range l.Services {
 			at := fmt.Sprintf("%s.services[%d]", field, i)
-			v.check(serviceName.MatchString(s), at, "bad service name %q", s)
+			v.check(serviceName.MatchString(s), at, "bad service name %q: %v", s, value.FlawOf(s, serviceName))
 			v.check(!slices.Contains(l.Services[:i], s), at, "service %q is listed twice", s)
 		}
 		_, there := ix.Lanes[l.Parent]
@@ -214,10 +220,10 @@ func (ix *Index) validateLanes(v *validator) {
 	}
 }
 
-// taken are headers that say something else.
+// taken lists headers that have another meaning.
 var taken = []string{"authorization", "baggage", "bluegreen", "connection", "content-length", "content-type", "cookie", "host", "traceparent", "tracestate"}
 
-// descends reports whether a lane is among its own ancestors.
+// descends reports whether a lane is its own ancestor.
 func (ix *Index) descends(name string) bool {
 	at := ix.Lanes[name].Parent
 	for range ix.Lanes {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// lanes are rules with f-1 over release-2, f-2, and one that is closing.
+// lanes returns rules with the lanes f-1, its parent release-2, f-2, and a closing one.
 func lanes(t *testing.T) *Rules {
 	t.Helper()
 	ix, err := ParseIndexStrict(`
@@ -40,11 +40,11 @@ func TestServingLane(t *testing.T) {
 		{"f-1", "order", []string{"f-1", "release-2"}, "f-1", false},
 		{"f-1", "order", []string{"release-2"}, "release-2", true},
 		{"f-1", "stock", []string{"release-2", "f-2"}, "release-2", false},
-		{"f-1", "stock", []string{"f-1"}, "", true},   // an instance that the lane does not name
-		{"f-1", "coupon", []string{"f-1"}, "", false}, // neither does it name this one
+		{"f-1", "stock", []string{"f-1"}, "", true},   // an instance of a service that the lane does not list
+		{"f-1", "coupon", []string{"f-1"}, "", false}, // this service is not listed either
 		{"f-2", "order", []string{"f-1", "release-2"}, "", false},
 		{"gone", "order", []string{"gone"}, "", false},
-		{"old", "stock", []string{"old"}, "old", false}, // who is in it stays in it
+		{"old", "stock", []string{"old"}, "old", false}, // requests that are already in a closing lane stay in it
 	} {
 		got, missed := rules.ServingLane(tt.lane, tt.service, func(lane string) bool { return slices.Contains(tt.live, lane) })
 		if got != tt.want || missed != tt.missed {

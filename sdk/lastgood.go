@@ -10,13 +10,13 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// lastGood is the content of the last-good file: the documents as they were read.
+// lastGood is the content of the last-good file: the documents as read from the source.
 type lastGood struct {
 	Index    string            `yaml:"index"`
 	Channels map[string]string `yaml:"channels"`
 }
 
-// readLastGood returns nil without an error if there is no file.
+// readLastGood returns nil without an error if the file does not exist.
 func readLastGood(path string) (_ *lastGood, err error) {
 	defer recoverYAML(&err)
 	if path == "" {
@@ -33,13 +33,13 @@ func readLastGood(path string) (_ *lastGood, err error) {
 	if err := yaml.Unmarshal(b, f); err != nil {
 		return nil, fmt.Errorf("last-good file %s: %w", path, err)
 	}
-	if f.Channels == nil { // write never leaves it out: cut off, or not ours
+	if f.Channels == nil { // write always sets it: the file is truncated or not ours
 		return nil, fmt.Errorf("last-good file %s: %w", path, ErrEmptyDocument)
 	}
 	return f, nil
 }
 
-// write replaces the file in one step: a reader sees the old or the new one.
+// write replaces the file atomically: a reader sees the old or the new content.
 func (f *lastGood) write(path string) error {
 	if path == "" {
 		return nil
@@ -56,7 +56,7 @@ func (f *lastGood) write(path string) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.Remove(tmp.Name()) }() // gone already if all went well
+	defer func() { _ = os.Remove(tmp.Name()) }() // after a successful rename there is nothing to remove
 	if _, err := tmp.Write(b); err != nil {
 		return errors.Join(err, tmp.Close())
 	}

@@ -7,14 +7,15 @@ import (
 	"time"
 )
 
-// fromFile runs f on a process whose last-good file has channel shop, active at revision
-// 5, and which follows that because the source was away. The source is back, has doc for
-// shop, and an index without it; listed says whether that of the file has it.
-func fromFile(t *testing.T, away time.Duration, listed bool, doc string, f func(t *testing.T, w *world)) {
+// fromFile runs f with a process that follows channel shop from its last-good file, active at
+// revision 5, because the source was unreachable. When f starts, the source is reachable again.
+// It contains doc for shop and an index without shop. listed defines whether the index in the
+// file contains shop.
+func fromFile(t *testing.T, away time.Duration, listed bool, doc string, f func(t *testing.T, w *testClient)) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "rules.yaml")
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel(named("other", "mail")))
+		w := newTestClient(t, channel(named("other", "mail")))
 		index := *w.index
 		w.putIndex()
 		w.source.Put(ChannelDataID("shop"), doc)
@@ -37,17 +38,18 @@ func fromFile(t *testing.T, away time.Duration, listed bool, doc string, f func(
 	})
 }
 
-// TestFileAndIndexDiffer: a release that a process took from its file is over if neither
-// the index nor its document speaks for it. An index that has lost it does not end it.
+// TestFileAndIndexDiffer: a release from the last-good file ends if the index does not name the
+// channel and its document does not show an active release. The missing entry in the index alone
+// does not end it.
 func TestFileAndIndexDiffer(t *testing.T) {
-	const soon, late = 30 * time.Second, time.Minute // before and after the next look at the source
+	const soon, late = 30 * time.Second, time.Minute // before and after the next poll
 	tombstone := channel(revision(7), idle, func(c *Channel) { c.Services = nil })
 	for _, tt := range []struct {
 		name    string
 		away    time.Duration
 		listed  bool
 		doc     string
-		active  int64 // revision; 0: it is over
+		active  int64 // revision; 0: the release has ended
 		problem string
 	}{
 		{"deleted", soon, true, document(t, tombstone), 0, ""},
@@ -61,7 +63,7 @@ func TestFileAndIndexDiffer(t *testing.T) {
 		{"as in the file", soon, true, document(t, channel(revision(5))), 5, "not in the index"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			fromFile(t, tt.away, tt.listed, tt.doc, func(t *testing.T, w *world) {
+			fromFile(t, tt.away, tt.listed, tt.doc, func(t *testing.T, w *testClient) {
 				w.problem(tt.problem)
 				got := int64(0)
 				if ch := w.client.Rules().ActiveChannel("order"); ch != nil {
@@ -80,9 +82,9 @@ func TestFileAndIndexDiffer(t *testing.T) {
 	}
 }
 
-// TestBrokenDocumentOfTheFile: a document that is there and broken ends nothing.
+// TestBrokenDocumentOfTheFile: an invalid document does not end a release.
 func TestBrokenDocumentOfTheFile(t *testing.T) {
-	fromFile(t, 30*time.Second, true, "broken: [", func(t *testing.T, w *world) {
+	fromFile(t, 30*time.Second, true, "broken: [", func(t *testing.T, w *testClient) {
 		w.following(5)
 		before := w.source.loaded(ChannelDataID("shop"))
 		for range 100 {
@@ -98,13 +100,13 @@ func TestBrokenDocumentOfTheFile(t *testing.T) {
 	})
 }
 
-// TestFileAfterTheIndex: the index was read in this life, and one of its channels was
-// not. What the file knows beyond that index is not followed.
+// TestFileAfterTheIndex: the process has read the index but not one of its channels. It ignores
+// channels in the file that the index does not name.
 func TestFileAfterTheIndex(t *testing.T) {
 	other := channel(named("other", "other"))
 	path := lastGoodFile(t, channel(), other)
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, other)
+		w := newTestClient(t, other)
 		w.putIndex()
 		w.source.fail[ChannelDataID("other")] = true
 		c := w.start(WithLastGoodFile(path))

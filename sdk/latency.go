@@ -6,21 +6,21 @@ import (
 	"time"
 )
 
-// Durations are counted in slots, four for each power of two of microseconds: what
-// is read from them is at most a quarter too long.
+// Durations are counted in slots. There are four slots for each power of two of microseconds, so a
+// duration that is read from them is up to a quarter too long.
 const slots = 128
 
-// minTimed is how many requests must have been timed for a percentile of them.
+// minTimed is the number of timed requests that a percentile needs.
 const minTimed = 100
 
-// latencies counts durations.
+// latencies counts durations by slot.
 type latencies [slots]atomic.Int64
 
-// timed is what latencies said, or how much they said more.
+// timed is a copy of latencies, or the difference between two copies.
 type timed [slots]int64
 
-// Took counts how long a request took from its begin to its end in this process. It
-// need not be told of every one.
+// Took records how long a request took in this process, from its begin to its end. The caller may
+// record only some of the requests.
 func (c *Counter) Took(d time.Duration) { c.took[slot(d)].Add(1) }
 
 func slot(d time.Duration) int {
@@ -29,7 +29,7 @@ func slot(d time.Duration) int {
 	return min(4*(n-3)+int(us>>(n-3))&3, slots-1)
 }
 
-// bound is a duration that is longer than all of the slot.
+// bound returns a duration that is longer than all durations in the slot.
 func bound(slot int) time.Duration {
 	return time.Duration((5+slot%4)<<(slot/4)) * time.Microsecond
 }
@@ -47,8 +47,9 @@ func (n *timed) add(more *timed, sign int64) {
 	}
 }
 
-// p99 is what 99 of 100 took at most; 0 if too few were timed.
-func (n *timed) p99() time.Duration {
+// percentile returns the duration that the given percentage of the requests did not exceed. It
+// returns 0 if fewer than minTimed requests were timed.
+func (n *timed) percentile(percent int64) time.Duration {
 	all := int64(0)
 	for _, k := range n {
 		all += k
@@ -56,7 +57,7 @@ func (n *timed) p99() time.Duration {
 	if all < minTimed {
 		return 0
 	}
-	beyond := all / 100
+	beyond := all * (100 - percent) / 100
 	for i := slots - 1; i >= 0; i-- {
 		if beyond -= n[i]; beyond < 0 {
 			return bound(i)

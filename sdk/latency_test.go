@@ -33,22 +33,28 @@ func TestP99(t *testing.T) {
 			l[slot(time.Duration(d))].Add(1)
 		}
 		n := l.read()
-		got := n.p99()
+		got := n.percentile(99)
+		half := n.percentile(50)
 		if len(all) < minTimed {
-			if got != 0 {
-				t.Fatalf("%v of %d", got, len(all))
+			if got != 0 || half != 0 {
+				t.Fatalf("%v and %v of %d", half, got, len(all))
 			}
 			return
 		}
 		slices.Sort(all)
-		want := time.Duration(all[len(all)-1-len(all)/100])
-		if got <= want || got > want+want/4+5*time.Microsecond {
-			t.Fatalf("got %v, the 99th of 100 is %v", got, want)
+		for _, c := range []struct {
+			got    time.Duration
+			beyond int
+		}{{got, len(all) / 100}, {half, len(all) / 2}} {
+			want := time.Duration(all[len(all)-1-c.beyond])
+			if c.got <= want || c.got > want+want/4+5*time.Microsecond {
+				t.Fatalf("got %v, want %v: %d of %d are longer", c.got, want, c.beyond, len(all))
+			}
 		}
 	})
 }
 
-// What was timed before the rules changed is not told with what they changed.
+// After a change of the rules, the percentiles contain only requests that were timed after it.
 func TestP99BeginsAnewWithTheRules(t *testing.T) {
 	m, c := &meter{}, &Counter{}
 	look := func(revision int64, took time.Duration) time.Duration {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// liner is a part that follows lines as the test has set.
+// liner is a part that returns the version sets set by the test.
 type liner struct {
 	messenger
 
@@ -27,10 +27,11 @@ func (l *liner) follow(c *Client, lines ...LineReport) {
 	time.Sleep(time.Second)
 }
 
-// Control is told at once of what it waits for: who follows, and whether a closed set has
-// units. How many there are comes with the next report.
+// A report is sent at once if control waits for the change: the revision that the process
+// follows, and whether a closed set has units. Changes of the number of units wait for the next
+// report.
 func TestLinesAreReported(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	reporting(t, 0, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		part := &liner{}
 		w.client.AddPart("line", part)
 		time.Sleep(time.Second)
@@ -40,7 +41,7 @@ func TestLinesAreReported(t *testing.T) {
 		}
 		for _, tt := range []struct {
 			line LineReport
-			want int // reports since the begin
+			want int // reports since the start
 		}{
 			{open(1, 5, 0, false), 1},
 			{open(1, 9, 1, false), 1},

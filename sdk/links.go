@@ -5,29 +5,29 @@ import (
 	"time"
 )
 
-// Link is how the client gets on with what it reads from, or reports to.
+// Link is the state of the connection to the source or to the reporter.
 type Link struct {
-	Location string    // where that is, if it has a method Location() string; else ""
-	Err      error     // why it failed when it was asked last; nil if it answered or was not asked yet
-	Since    time.Time // when it began to fail; zero while Err is nil
+	Location string    // result of its method Location() string, if it has one; else ""
+	Err      error     // error of the last request; nil if it succeeded or there was none
+	Since    time.Time // start of the outage; zero while Err is nil
 }
 
-// Links are the client's links.
+// Links holds the state of the client's connections.
 type Links struct {
 	Source, Reporter Link
-	// Empty reports that the source has answered, and has no index: nothing was
-	// ever published there, or it is not the place that control publishes to.
+	// Empty reports that the source has answered but has no index: nothing was ever published
+	// there, or control publishes to another place.
 	Empty bool
 }
 
-// Links returns how the client gets on with its source and its reporter.
+// Links returns the state of the connections to the source and to the reporter.
 func (c *Client) Links() Links {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.links
 }
 
-// locationOf asks for where something is.
+// locationOf returns the location of v, or "" if it has none.
 func locationOf(v any) string {
 	if l, ok := v.(interface{ Location() string }); ok {
 		return l.Location()
@@ -35,17 +35,17 @@ func locationOf(v any) string {
 	return ""
 }
 
-// maxSaid bounds how many errors of one outage are logged.
+// maxSaid is the maximum number of errors that are logged in one outage.
 const maxSaid = 8
 
-// outage logs what goes wrong when it changes, not each time that it is tried. It
-// is owned by one goroutine; the link that it keeps is guarded by Client.mu.
+// outage logs the start and the end of an outage, and each distinct error only once. One
+// goroutine owns it; Client.mu guards the link that it updates.
 type outage struct {
-	began, ended string          // what is logged
-	said         map[string]bool // texts of the errors of this outage
+	began, ended string          // log messages
+	said         map[string]bool // error texts that were logged in this outage
 }
 
-// note takes the outcome of a try; nil ends an outage.
+// note records the result of a request; nil ends an outage.
 func (o *outage) note(c *Client, link *Link, err error) {
 	c.mu.Lock()
 	before := *link
@@ -75,7 +75,7 @@ func (o *outage) note(c *Client, link *Link, err error) {
 	c.cfg.logger.Warn(o.began, where(before.Location, slog.String("error", text))...)
 }
 
-// where puts a location before an attribute.
+// where returns the log attributes: the location, if there is one, and then a.
 func where(location string, a slog.Attr) []any {
 	if location == "" {
 		return []any{a}
@@ -83,7 +83,7 @@ func where(location string, a slog.Attr) []any {
 	return []any{slog.String("location", location), a}
 }
 
-// noteSource tells how the last look at the source went.
+// noteSource records the result of the last read of the source.
 func (c *Client) noteSource(err error) {
 	c.sourceOutage.note(c, &c.links.Source, err)
 	empty := c.state.indexRead && c.state.index.text == "" && c.state.index.problem == nil
@@ -98,8 +98,8 @@ func (c *Client) noteSource(err error) {
 	}
 }
 
-// first returns the first error, so that a source that is away is told once and
-// not once for each document.
+// first returns the first error, so that an unreachable source is reported once and not once for
+// each document.
 func first(errs ...error) error {
 	for _, err := range errs {
 		if err != nil {

@@ -9,16 +9,16 @@ import (
 	"time"
 )
 
-// placed is a source that says where it is.
+// placed is a source with a location.
 type placed struct{ *countingSource }
 
 func (placed) Location() string { return "there:8848" }
 
-// What a source answers is said when it changes, not at each try, with the error
-// and the place, and can be asked for.
+// Source errors are logged when they change, not at each retry, with the error and the location.
+// Links returns them too.
 func TestSourceOutageIsSaidOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		w.source.SetError(errDown)
 		c, err := NewClient(blueOrder, placed{w.source}, w.options()...)
 		if err != nil {
@@ -42,7 +42,7 @@ func TestSourceOutageIsSaidOnce(t *testing.T) {
 		}
 		w.source.SetError(errors.New("another reason"))
 		time.Sleep(time.Minute)
-		w.source.SetError(errDown) // was said in this outage
+		w.source.SetError(errDown) // this error was already logged in this outage
 		time.Sleep(time.Minute)
 		said("the rules cannot be read", 2)
 		said("another reason", 1)
@@ -55,14 +55,14 @@ func TestSourceOutageIsSaidOnce(t *testing.T) {
 		}
 		w.source.SetError(errDown)
 		time.Sleep(time.Hour)
-		said("the rules cannot be read", 3) // another outage: said again
+		said("the rules cannot be read", 3) // a new outage logs the error again
 	})
 }
 
-// A channel that cannot be read is an outage, too, and named.
+// An unreadable channel also counts as an outage. The log names the channel.
 func TestChannelThatCannotBeReadIsNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		w.source.set(func() { w.source.fail[ChannelDataID("shop")] = true })
 		c := w.start()
 		defer w.stop()
@@ -81,10 +81,10 @@ func TestChannelThatCannotBeReadIsNamed(t *testing.T) {
 	})
 }
 
-// A source without an index is what a wrong namespace looks like.
+// A source without an index is a sign of a wrong namespace.
 func TestNoIndexIsSaid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestClient(t)
 		w.source.Put(IndexDataID, "")
 		c := w.start()
 		defer w.stop()
@@ -102,7 +102,7 @@ func TestNoIndexIsSaid(t *testing.T) {
 
 func TestWatchErrorIsSaidOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		w.source.set(func() { w.source.blind = true })
 		w.start()
 		defer w.stop()
@@ -130,7 +130,7 @@ func (r *brokenReporter) set(err error)               { r.mu.Lock(); defer r.mu.
 
 func TestReportOutageIsSaidOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		reporter := &brokenReporter{err: errDown}
 		c := w.start(WithReporter(reporter))
 		defer w.stop()

@@ -10,13 +10,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// ListPrefix + name: one document per list that conditions name.
+// ListPrefix and the name of a list form the name of its document.
 const ListPrefix = "bluegreen.list."
 
 // ListDataID returns the name of a list's document.
 func ListDataID(list string) string { return ListPrefix + list }
 
-// Lists are the names of the lists that the channel's rules look at, in order.
+// Lists returns the sorted names of the lists that the channel's rules use.
 func (c *Channel) Lists() []string {
 	names := map[string]bool{}
 	for i := range c.Entry {
@@ -30,7 +30,7 @@ func (c *Channel) Lists() []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// ListsOf names the lists that conditions look at, in order.
+// ListsOf returns the sorted names of the lists that the conditions use.
 func ListsOf(when []Condition) []string {
 	names := map[string]bool{}
 	listsOf(when, names)
@@ -45,11 +45,12 @@ func listsOf(when []Condition, into map[string]bool) {
 	})
 }
 
-// heldList is a list as it was read last; good stays where a later one cannot be.
+// heldList is the state of a list. good is the last valid version; it stays in use if a later one
+// is invalid.
 type heldList struct {
 	good    *condition.List
 	problem error
-	tried   int64 // the index's revision of the list when it was loaded last
+	tried   int64 // revision of the list in the index when the list was last loaded
 }
 
 func (s *ruleState) list(name string) *heldList {
@@ -61,10 +62,10 @@ func (s *ruleState) list(name string) *heldList {
 	return h
 }
 
-// blameList notes why a list cannot be read.
+// blameList records why a list cannot be read.
 func (s *ruleState) blameList(name string, err error) { s.blame(&s.list(name).problem, err) }
 
-// setList judges the document of a list.
+// setList checks the document of a list and keeps it if it is valid.
 func (s *ruleState) setList(name, text string) {
 	h := s.list(name)
 	l, err := judgeList(name, text, h.good)
@@ -91,16 +92,19 @@ func judgeList(name, text string, have *condition.List) (*condition.List, error)
 	if l.Name != name {
 		return nil, fmt.Errorf("%w: %q", ErrWrongName, l.Name)
 	}
-	if have != nil && l.Revision <= have.Revision {
-		if l.Revision < have.Revision {
-			return nil, judgeRevision(have.Revision, l.Revision)
-		}
+	if have == nil {
+		return l, nil
+	}
+	if l.Equal(have) {
 		return have, nil
+	}
+	if err := judgeRevision(have.Revision, l.Revision); err != nil {
+		return nil, err
 	}
 	return l, nil
 }
 
-// wanted are the lists that the rules in force name.
+// wanted returns the lists that the current rules use.
 func (s *ruleState) wanted() map[string]bool {
 	names := map[string]bool{}
 	for _, l := range s.index.good.Lanes {
@@ -117,8 +121,8 @@ func (s *ruleState) wanted() map[string]bool {
 	return names
 }
 
-// listsBehind are the lists to load: those that were not loaded since the index named
-// their revision and, at a poll, those with a problem. Others are forgotten.
+// listsBehind returns the lists to load: those that were not loaded since the index named their
+// revision and, on a poll, those with a problem. It drops lists that the rules no longer use.
 func (s *ruleState) listsBehind(poll bool) (names []string) {
 	wanted := s.wanted()
 	for name := range s.lists {
@@ -137,7 +141,7 @@ func (s *ruleState) listsBehind(poll bool) (names []string) {
 	return names
 }
 
-// withLists adds the lists, and what is wrong with them, to a snapshot.
+// withLists adds the lists and their problems to a snapshot.
 func (s *ruleState) withLists(r *Rules) *Rules {
 	if len(s.lists) == 0 {
 		return r
@@ -155,8 +159,8 @@ func (s *ruleState) withLists(r *Rules) *Rules {
 	return r.WithLists(all...)
 }
 
-// readLists watches the lists that the rules name, and reads those that are behind. One
-// that cannot be read is tried again at the next poll, and holds up nothing.
+// readLists watches the lists that the rules use, and loads the outdated ones. If a list cannot
+// be read, the next poll tries again; this delays nothing else.
 func (c *Client) readLists(ctx context.Context, poll bool) {
 	for _, name := range c.state.listsBehind(poll) {
 		c.watch(ListDataID(name))
@@ -170,7 +174,7 @@ func (c *Client) readLists(ctx context.Context, poll bool) {
 	}
 }
 
-// judgeLists applies the lists that have been pushed.
+// judgeLists applies the pushed lists.
 func (s *ruleState) judgeLists(inbox map[string][]string) {
 	for dataID, texts := range inbox {
 		if name, ok := strings.CutPrefix(dataID, ListPrefix); ok && s.lists[name] != nil {

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// What is carried is looked at every lookEvery, looksPerBucket of which make one
-// bucket; the rate is that of the last rateBuckets under the newest rules, and what
-// was logged that of the last logBuckets.
+// The counters are sampled every lookEvery. A bucket consists of looksPerBucket samples. The rates
+// of requests are means over the last rateBuckets under the newest rules. Log entries and failed
+// requests are summed over the last logBuckets.
 const (
 	lookEvery      = time.Second
 	looksPerBucket = 5
@@ -16,31 +16,33 @@ const (
 	logBuckets     = 12
 )
 
-// meter measures one channel. It is pure: it is told what the counters say.
+// meter calculates the load of one channel from samples of its counters. It does not read the
+// counters or the clock itself.
 type meter struct {
-	last    counts // at the begin of the bucket
+	last    counts // at the start of the current bucket
 	looks   int
 	fresh   int   // buckets since the rules changed
-	rules   int64 // their revision
-	flights int64 // sum of what was in flight in the bucket
+	rules   int64 // revision of the rules
+	flights int64 // sum of the in-flight requests in the samples of the bucket
 	span    time.Duration
 	buckets []bucket // the last ones, oldest first
-	tell    int      // for how many buckets more the report loop is told of what was logged
+	tell    int      // number of further buckets that trigger a report, because log entries were counted
 	load    Load
 }
 
-// counts is what a [Counter] says at one moment.
+// counts contains the values of a [Counter] at one time.
 type counts struct {
-	starts, drawn, errors, warnings PerColor[int64]
-	inFlight                        int64
-	took                            timed
+	starts, drawn, errors, warnings, failed PerColor[int64]
+	inFlight                                int64
+	took                                    timed
 }
 
 type bucket struct {
 	started, drawn   PerColor[float64] // per second
 	inFlight         float64
 	errors, warnings PerColor[int64]
-	took             *timed // nil: nothing
+	failed           PerColor[int64]
+	took             *timed // nil: no request was timed
 }
 
 func (c *Counter) counts() (n counts) {
@@ -48,6 +50,7 @@ func (c *Counter) counts() (n counts) {
 		n.starts = n.starts.With(color, c.Starts(color))
 		n.errors = n.errors.With(color, c.Errors(color))
 		n.warnings = n.warnings.With(color, c.Warnings(color))
+		n.failed = n.failed.With(color, c.Failures(color))
 		n.drawn = n.drawn.With(color, c.colors[color].drawn.Load())
 		n.inFlight += c.InFlight(color)
 	}
@@ -55,12 +58,12 @@ func (c *Counter) counts() (n counts) {
 	return n
 }
 
-// look takes in what the counters say, a time after the last look. It reports
-// whether a bucket is full, and the load another one.
+// look adds a sample, which was taken the duration after the previous one. It reports whether the
+// sample has completed a bucket and thus updated the load.
 func (m *meter) look(now counts, after time.Duration, revision int64) bool {
 	if was := m.rules; was != revision {
 		m.rules = revision
-		if was != 0 { // what was logged is counted on, the rest anew
+		if was != 0 { // log entries and failed requests continue, everything else starts again
 			m.last.starts, m.last.drawn, m.last.took = now.starts, now.drawn, now.took
 			m.looks, m.flights, m.span, m.fresh = 0, 0, 0, 0
 			return false
@@ -80,6 +83,7 @@ func (m *meter) look(now counts, after time.Duration, revision int64) bool {
 		b.started = b.started.With(color, float64(now.starts.Of(color)-m.last.starts.Of(color))/m.span.Seconds())
 		b.drawn = b.drawn.With(color, float64(now.drawn.Of(color)-m.last.drawn.Of(color))/m.span.Seconds())
 		b.errors = b.errors.With(color, now.errors.Of(color)-m.last.errors.Of(color))
+		b.failed = b.failed.With(color, now.failed.Of(color)-m.last.failed.Of(color))
 		b.warnings = b.warnings.With(color, now.warnings.Of(color)-m.last.warnings.Of(color))
 	}
 	m.last, m.looks, m.flights, m.span = now, 0, 0, 0
@@ -98,23 +102,24 @@ func (m *meter) look(now counts, after time.Duration, revision int64) bool {
 		m.load.Drawn.Blue += b.drawn.Blue / n
 		m.load.Drawn.Green += b.drawn.Green / n
 	}
-	m.load.P99 = took.p99()
+	m.load.P50, m.load.P99 = took.percentile(50), took.percentile(99)
 	for _, b := range m.buckets {
 		for _, color := range Colors {
 			m.load.Errors = m.load.Errors.With(color, m.load.Errors.Of(color)+b.errors.Of(color))
+			m.load.Failed = m.load.Failed.With(color, m.load.Failed.Of(color)+b.failed.Of(color))
 			m.load.Warnings = m.load.Warnings.With(color, m.load.Warnings.Of(color)+b.warnings.Of(color))
 		}
 	}
 	return true
 }
 
-// restart begins a bucket anew, after a time in which nobody looked.
+// restart begins a new bucket after a time without samples.
 func (m *meter) restart(now counts) {
 	*m = meter{last: now, tell: m.tell, load: m.load}
 }
 
-// loadLoop measures what active channels carry. While there is none it does
-// nothing.
+// loadLoop measures the load of the active channels. While no channel is active, it waits for new
+// rules.
 func (c *Client) loadLoop(ctx context.Context) {
 	meters, last := map[string]*meter{}, time.Now()
 	tick := time.NewTicker(lookEvery)
@@ -143,7 +148,7 @@ func (c *Client) loadLoop(ctx context.Context) {
 	}
 }
 
-// measure looks at each active channel.
+// measure takes a sample of each active channel, and triggers a report if one is due.
 func (c *Client) measure(meters map[string]*meter, after time.Duration) {
 	for _, ch := range c.Rules().Channels() {
 		m := meters[ch.Name]
@@ -155,7 +160,7 @@ func (c *Client) measure(meters map[string]*meter, after time.Duration) {
 		}
 		now := c.activity.Counter(ch.Name).counts()
 		if m == nil {
-			m = &meter{} // it counts from 0 on, as the counters do
+			m = &meter{} // starts at 0, like the counters
 			meters[ch.Name] = m
 		}
 		if m.looks < 0 {
@@ -170,10 +175,29 @@ func (c *Client) measure(meters map[string]*meter, after time.Duration) {
 		c.loads[ch.Name] = m.load
 		c.mu.Unlock()
 		if m.tell--; loud(was, m.load) {
-			m.tell = 2 * logBuckets // it may be told only later that it is over
+			m.tell = 2 * logBuckets // long enough to report also the end of the errors
 		}
-		if m.load.Peak > 0 && was.Revision != m.load.Revision || m.tell > 0 {
+		if m.load.Peak > 0 && was.Revision != m.load.Revision || m.tell > 0 || was != m.load && c.isLoadDue() {
 			poke(c.report)
 		}
 	}
+}
+
+// loadEvery is the minimum time between two reports that differ only in the load. The random delay
+// of reports is added loadDelays times. This delay grows with the number of processes, so all
+// processes together write far less than the registry can process.
+const (
+	loadEvery  = 15 * time.Second
+	loadDelays = 5
+)
+
+// loadPace returns the minimum time between two reports that differ only in the load.
+func (r *Rules) loadPace() time.Duration { return loadEvery + loadDelays*r.reportJitter() }
+
+// isLoadDue reports whether the last report is old enough for another one that differs only in the
+// load.
+func (c *Client) isLoadDue() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return time.Since(c.reported) >= c.Rules().loadPace()
 }

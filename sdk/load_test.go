@@ -18,7 +18,7 @@ func TestMeter(t *testing.T) {
 			n.starts.Green += green
 			n.errors.Green += errs
 			n.inFlight = inFlight
-			m.look(n, 2*time.Second, 7) // each look is late by as much again
+			m.look(n, 2*time.Second, 7) // each sample comes after 2 s instead of 1 s
 		}
 	}
 	looks(20, 10, 4, 0)
@@ -37,7 +37,8 @@ func TestMeter(t *testing.T) {
 	}
 }
 
-// What is told of a revision was measured under it, but for what was logged.
+// After a change of the rules, the load contains only values that were measured under the new
+// revision. Logged errors are an exception.
 func TestMeterBeginsAnewWithTheRules(t *testing.T) {
 	m, n := &meter{}, counts{}
 	look := func(revision, blue, green, drawn, errs int64) (full bool) {
@@ -50,7 +51,7 @@ func TestMeterBeginsAnewWithTheRules(t *testing.T) {
 	for range looksPerBucket + 2 {
 		look(7, 100, 0, 50, 1)
 	}
-	if look(8, 60, 40, 50, 1) { // the rules came some time in this second
+	if look(8, 60, 40, 50, 1) { // the rules changed during this second
 		t.Error("a bucket of two revisions")
 	}
 	for i := range looksPerBucket {
@@ -67,7 +68,7 @@ func TestMeterBeginsAnewWithTheRules(t *testing.T) {
 	}
 }
 
-// What is carried now is never more than the most: headroom rests on it.
+// The mean load never exceeds the peak. The calculation of headroom requires this.
 func TestPeakIsAtLeastTheMean(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m, n, revision := &meter{}, counts{}, int64(1)
@@ -85,9 +86,10 @@ func TestPeakIsAtLeastTheMean(t *testing.T) {
 	})
 }
 
-// A process that logs errors says so once a minute, and once when it is over.
+// A process that logs errors reports them about once a minute, and once more when they have
+// stopped.
 func TestErrorsAreTold(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	reporting(t, 0, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		before, count := r.n(), w.client.Activity().Counter("shop")
 		count.LoggedError(Blue)
 		time.Sleep(30 * time.Second)
@@ -101,7 +103,7 @@ func TestErrorsAreTold(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		time.Sleep(5 * time.Minute)
-		if n := r.n() - before; n < 3 || n > 14 { // as many again are nothing new
+		if n := r.n() - before; n < 3 || n > 14 { // the same number of errors again causes no report
 			t.Errorf("%d reports in ten minutes of errors", n)
 		}
 		if _, shop := r.last(t); shop.Load.Errors != (PerColor[int64]{}) {
@@ -110,10 +112,81 @@ func TestErrorsAreTold(t *testing.T) {
 	})
 }
 
-// The time without an active channel is not that of the first requests.
+// TestLoadIsReportedSteadily: while requests arrive, the process reports its load regularly. The
+// interval grows with the random delay. Without requests, the process sends no reports.
+func TestLoadIsReportedSteadily(t *testing.T) {
+	for _, jitter := range []time.Duration{time.Millisecond, 71 * time.Second} {
+		t.Run(jitter.String(), func(t *testing.T) {
+			reporting(t, jitter, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
+				w.publish(channel(revision(6), func(ch *Channel) { ch.Release.Jitter = Duration(jitter) }))
+				time.Sleep(5 * time.Minute)
+				before, count := r.n(), w.client.Activity().Counter("shop")
+				for i := range 3600 {
+					for range i % 60 {
+						count.Begin(Blue)
+						count.End(Blue)
+					}
+					time.Sleep(time.Second)
+				}
+				pace := loadEvery + loadDelays*jitter
+				slowest := pace + jitter + looksPerBucket*lookEvery
+				if n, least, most := r.n()-before, int(time.Hour/slowest), int(time.Hour/pace); n < least || n > most+1 {
+					t.Errorf("%d reports in an hour, want %d to %d", n, least, most)
+				}
+				for i := before + 2; i < r.n(); i++ { // the first one only says that there are requests
+					if apart := r.at[i].Sub(r.at[i-1]); apart < pace || apart > slowest {
+						t.Errorf("reports %d and %d are %v apart, want %v to %v", i-1, i, apart, pace, slowest)
+					}
+				}
+				time.Sleep(2 * slowest)
+				before = r.n()
+				time.Sleep(time.Hour)
+				w.reports(r, before, 0)
+			})
+		})
+	}
+}
+
+// TestFleetsReportSparingly: the load reports of all processes need only a small part of the 200
+// writes per second that the registry can process. Each case has the random delay that a release
+// chooses for that number of processes.
+func TestFleetsReportSparingly(t *testing.T) {
+	for processes, delay := range map[int]time.Duration{
+		200: time.Millisecond, 201: 1100 * time.Millisecond, 1000: 6700 * time.Millisecond, 10_000: 71 * time.Second, 100_000: 12 * time.Minute,
+	} {
+		pace := rulesOf(channel(func(ch *Channel) { ch.Release.Jitter = Duration(delay) })).loadPace()
+		if writes := float64(processes) / pace.Seconds(); writes > 30 {
+			t.Errorf("%d processes report every %v: %.0f writes a second", processes, pace, writes)
+		}
+	}
+}
+
+// TestFailedRequestsAreCounted: a failed request counts for one minute, even if the rules change
+// in this time.
+func TestFailedRequestsAreCounted(t *testing.T) {
+	m, c := &meter{}, &Counter{}
+	look := func(revision int64, looks int) PerColor[int64] {
+		for range looks {
+			m.look(c.counts(), time.Second, revision)
+		}
+		return m.load.Failed
+	}
+	c.Failed(Green)
+	c.Failed(Green)
+	look(1, 2)
+	c.Failed(Blue)
+	if got := look(2, looksPerBucket+1); got != (PerColor[int64]{Blue: 1, Green: 2}) {
+		t.Errorf("failed %+v, want 1 and 2", got)
+	}
+	if got := look(2, logBuckets*looksPerBucket); got != (PerColor[int64]{}) {
+		t.Errorf("a minute later %+v, want none", got)
+	}
+}
+
+// The time without an active channel does not reduce the measured rate of the first requests.
 func TestLoadAfterIdleness(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel(revision(5), idle))
+		w := newTestClient(t, channel(revision(5), idle))
 		w.start(WithReporter(&counting{}))
 		defer w.stop()
 		time.Sleep(time.Hour)

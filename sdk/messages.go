@@ -5,31 +5,31 @@ import (
 	"slices"
 )
 
-// Messages is what a process says of the messages that it sends and consumes. It
-// does not depend on a release: handovers between consumer groups rest on it.
+// Messages describes the messaging of a process. It does not depend on a release. Consumer group
+// migrations rely on it.
 type Messages struct {
-	// Epoch and Revision are those of the history of handovers that the process
-	// follows; both are 0 if it follows none, or has not read it yet.
+	// Epoch and Revision identify the history of consumer group migrations that the process
+	// follows. Both are 0 if it follows none or has not read it yet.
 	Epoch, Revision int64
 	Consumers       []Consumer // by name
 }
 
-// Consumer is a subscriber that runs in a process.
+// Consumer is a message subscription of a process.
 type Consumer struct {
-	Group  string   // the base group
-	Topics []string // in order
+	Group  string   // base group
+	Topics []string // sorted
 }
 
 // Messenger is a [Part] that sends or consumes messages.
 type Messenger interface {
 	Part
-	// Messages returns what the part knows of [Messages]; what several parts say is
-	// put together. The rules of Behind hold for it, too. The part calls
-	// [Client.Recheck] when it changes.
+	// Messages returns the part's contribution to [Messages]; the client merges the answers of
+	// all parts. The rules for Behind also apply here. The part calls [Client.Recheck] when the
+	// result changes.
 	Messages() Messages
 }
 
-// messages asks the parts that are messengers.
+// messages merges the answers of all parts that are messengers.
 func (c *Client) messages(parts []namedPart) (all Messages) {
 	for _, p := range parts {
 		m, ok := p.part.(Messenger)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// messenger is a part that says what the test has set.
+// messenger is a part that returns the messages set by the test.
 type messenger struct {
 	scheduler
 
@@ -28,10 +28,10 @@ func (m *messenger) say(c *Client, said Messages) {
 	synctest.Wait()
 }
 
-// What several parts say of messages is one, and is told once for each change,
-// whether a release runs or not.
+// The client merges the messages of several parts. Each change causes one report, with or without
+// a release.
 func TestMessagesAreReported(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	reporting(t, 0, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		history, consumer := &messenger{}, &messenger{}
 		w.client.AddPart("history", history)
 		w.client.AddPart(KindMQ, consumer)

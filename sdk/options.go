@@ -3,7 +3,9 @@ package sdk
 import (
 	"log/slog"
 	"os"
+	"path"
 	"path/filepath"
+	"strings"
 	"time"
 )
 
@@ -27,26 +29,26 @@ type config struct {
 // WithLogger sets the logger; the default is slog.Default().
 func WithLogger(l *slog.Logger) Option { return optionFunc(func(c *config) { c.logger = l }) }
 
-// WithReporter sets where the agent reports go; without one, none are sent and
-// control does not know this process.
+// WithReporter sets the destination of the agent reports. Without a reporter, the client sends no
+// reports and control does not know this process.
 func WithReporter(r Reporter) Option { return optionFunc(func(c *config) { c.reporter = r }) }
 
-// WithLastGoodFile sets the file that keeps the last good rules; "" keeps none.
-// The default is a file per service and colour in the user's cache directory.
+// WithLastGoodFile sets the file that stores the last good rules; "" disables it. The default is
+// one file per service and colour in the user's cache directory.
 func WithLastGoodFile(path string) Option { return optionFunc(func(c *config) { c.lastGood = path }) }
 
-// WithStartTimeout sets how long a starting process waits for the source before
-// it takes the last good file; the default is 30 s.
+// WithStartTimeout sets how long a starting process waits for the source before it uses the
+// last-good file; the default is 30 s.
 func WithStartTimeout(d time.Duration) Option {
 	return optionFunc(func(c *config) { c.startTimeout = d })
 }
 
-// WithPollInterval sets the least time between two looks at the index, against
-// lost pushes; the greatest is twice that. The default is 30 s.
+// WithPollInterval sets the minimum time between two polls of the index, which detect lost
+// pushes. The maximum is twice the minimum. The default is 30 s.
 func WithPollInterval(d time.Duration) Option { return optionFunc(func(c *config) { c.pollMin = d }) }
 
-// WithJitter replaces the random delay before reports and polls; f gets the bound
-// in force. It is for tests.
+// WithJitter replaces the random delay before reports and polls; f receives the current maximum.
+// It is for tests.
 func WithJitter(f func(limit time.Duration) time.Duration) Option {
 	return optionFunc(func(c *config) { c.jitter = f })
 }
@@ -68,5 +70,9 @@ func defaultLastGood(id Identity) string {
 	if err != nil {
 		return ""
 	}
-	return filepath.Join(dir, "bluegreen", id.Service+"-"+id.Color.String()+".yaml")
+	name := id.Service
+	if path.Clean(name) != name || !filepath.IsLocal(name) { // such as ../order: the file would be elsewhere, or that of another service
+		name = strings.NewReplacer("/", "%2F", `\`, "%5C", ":", "%3A").Replace(name)
+	}
+	return filepath.Join(dir, "bluegreen", name+"-"+id.Color.String()+".yaml")
 }

@@ -4,20 +4,21 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/fields"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
 // MaxDocument is the largest rule document that is read or published, in bytes.
 const MaxDocument = 256 << 10
 
-// Features that a document's requires may name.
+// Features that a document can list in requires.
 const (
 	entryRules  = "entry-rules"
 	tenantRings = "rings"
@@ -26,8 +27,8 @@ const (
 
 var features = map[string]bool{entryRules: true, tenantRings: true, guestPasses: true}
 
-// Problems that reading a document can have; all are wrapped in a [FieldError]
-// or an error of the YAML reader.
+// Errors for documents that cannot be read. Each is wrapped in a [FieldError] or in an error of
+// the YAML reader.
 var (
 	ErrEmptyDocument   = errors.New("document is empty")
 	ErrTooLarge        = errors.New("document is too large")
@@ -36,49 +37,54 @@ var (
 	ErrInvalidDocument = errors.New("invalid document")
 )
 
-// FieldError is one problem of a rule document.
+// FieldError is one error in a rule document.
 type FieldError struct {
 	Line  int    // 1-based; 0 if unknown
-	Field string // path of the field, such as share.blue
+	Field string // path of the field, such as share.blue; empty: the whole document
 	Err   error
 }
 
-// Error names line and field.
+// Error returns the message with line and field.
 func (e *FieldError) Error() string {
-	if e.Line > 0 {
-		return fmt.Sprintf("line %d: %s: %v", e.Line, e.Field, e.Err)
+	text := e.Err.Error()
+	if e.Field != "" {
+		text = e.Field + ": " + text
 	}
-	return fmt.Sprintf("%s: %v", e.Field, e.Err)
+	if e.Line > 0 {
+		text = fmt.Sprintf("line %d: %s", e.Line, text)
+	}
+	return text
 }
 
 // Unwrap returns the cause.
 func (e *FieldError) Unwrap() error { return e.Err }
 
-// ParseChannel reads a channel's document as a process does: it tolerates
-// fields that it does not know, but refuses a document whose requires names an
-// unknown feature, and one that is invalid.
+// ParseChannel reads a channel's document in the way a process does. It ignores unknown fields.
+// It returns an error if the document is invalid or if requires names an unknown feature.
 func ParseChannel(doc string) (*Channel, error) {
 	return parseChannel(doc, false)
 }
 
-// ParseChannelStrict reads a channel's document as a publisher does: an unknown
-// field is an error too.
+// ParseChannelStrict reads a channel's document in the way a publisher does: an unknown field is
+// also an error.
 func ParseChannelStrict(doc string) (*Channel, error) {
 	return parseChannel(doc, true)
 }
 
-// ReadStrict reads a YAML document of another kind into a value as strictly as a
-// publisher reads a channel's, and validates it. Each [FieldError] of the value's
-// Validate gets its line.
+// ReadStrict reads a YAML document that was written by hand into a value, and validates it.
+// Unknown fields are errors. ReadStrict adds the line to each [FieldError] returned by Validate.
 func ReadStrict(doc string, into interface{ Validate() error }) error {
-	return readInto(doc, into, true)
+	return readInto(doc, into, fields.Mode{Strict: true, Typed: true})
 }
 
-// Read is ReadStrict for processes: it lets fields pass that the value does not have.
-func Read(doc string, into interface{ Validate() error }) error { return readInto(doc, into, false) }
+// Read reads a YAML document like [ReadStrict], but ignores unknown fields. Processes use it to
+// read published documents.
+func Read(doc string, into interface{ Validate() error }) error {
+	return readInto(doc, into, fields.Mode{})
+}
 
-func readInto(doc string, into interface{ Validate() error }, strict bool) error {
-	root, err := decode(doc, into, strict)
+func readInto(doc string, into interface{ Validate() error }, mode fields.Mode) error {
+	root, err := decode(doc, into, mode)
 	if err != nil {
 		return err
 	}
@@ -92,7 +98,7 @@ func parseChannel(doc string, strict bool) (*Channel, error) {
 
 func readChannel(doc string, strict bool) (*Channel, *yaml.Node, error) {
 	ch := &Channel{}
-	root, err := decode(doc, ch, strict)
+	root, err := decode(doc, ch, fields.Mode{Strict: strict})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -108,15 +114,15 @@ func readChannel(doc string, strict bool) (*Channel, *yaml.Node, error) {
 	return ch, root, nil
 }
 
-// ParseIndex reads the index document tolerantly.
+// ParseIndex reads the index document and ignores unknown fields.
 func ParseIndex(doc string) (*Index, error) { return parseIndex(doc, false) }
 
-// ParseIndexStrict reads the index document as a publisher does.
+// ParseIndexStrict reads the index document; an unknown field is an error.
 func ParseIndexStrict(doc string) (*Index, error) { return parseIndex(doc, true) }
 
 func parseIndex(doc string, strict bool) (*Index, error) {
 	ix := &Index{}
-	root, err := decode(doc, ix, strict)
+	root, err := decode(doc, ix, fields.Mode{Strict: strict})
 	if err != nil {
 		return nil, err
 	}
@@ -129,14 +135,14 @@ func parseIndex(doc string, strict bool) (*Index, error) {
 	return ix, nil
 }
 
-// Document renders the channel for publishing.
+// Document returns the channel as a YAML document for publishing.
 func (c *Channel) Document() (string, error) { return Render(c) }
 
-// Document renders the index for publishing.
+// Document returns the index as a YAML document for publishing.
 func (ix *Index) Document() (string, error) { return Render(ix) }
 
-// Render writes a value as a YAML document, as [ReadStrict] and its like read it.
-// The error wraps [ErrTooLarge] if it is longer than [MaxDocument].
+// Render returns a value as a YAML document that [ReadStrict] and [Read] accept. The error wraps
+// [ErrTooLarge] if the document is longer than [MaxDocument].
 func Render(v any) (string, error) {
 	var b bytes.Buffer
 	enc := yaml.NewEncoder(&b)
@@ -153,34 +159,24 @@ func Render(v any) (string, error) {
 	return b.String(), nil
 }
 
-func decode(doc string, into any, strict bool) (root *yaml.Node, err error) {
-	defer recoverYAML(&err)
+// decode reads a document into a value. Each error is a [FieldError]; several are joined.
+func decode(doc string, into any, mode fields.Mode) (*yaml.Node, error) {
 	if strings.TrimSpace(doc) == "" {
 		return nil, ErrEmptyDocument
 	}
 	if len(doc) > MaxDocument {
 		return nil, fmt.Errorf("%w: %d bytes (limit %d)", ErrTooLarge, len(doc), MaxDocument)
 	}
-	var node yaml.Node
-	if err := yaml.Unmarshal([]byte(doc), &node); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrInvalidDocument, err)
+	root, problems := fields.Read(doc, into, mode)
+	errs := make([]error, len(problems))
+	for i, p := range problems {
+		errs[i] = &FieldError{Line: p.Line, Field: p.Field, Err: fmt.Errorf("%w: %w", ErrInvalidDocument, p.Err)}
 	}
-	dec := yaml.NewDecoder(strings.NewReader(doc))
-	dec.KnownFields(strict)
-	if err := dec.Decode(into); err != nil {
-		if fe := locate(&node, reflect.TypeOf(into), "", strict); fe != nil {
-			return nil, fe
-		}
-		return nil, fmt.Errorf("%w: %w", ErrInvalidDocument, err)
-	}
-	if err := dec.Decode(&yaml.Node{}); !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%w: more than one YAML document", ErrInvalidDocument)
-	}
-	return &node, nil
+	return root, errors.Join(errs...)
 }
 
-// recoverYAML makes an error of a panic of the YAML reader, which has some for
-// odd input (a mapping whose key is a list, beside a merge key).
+// recoverYAML turns a panic of the YAML reader into an error. Some unusual input makes the reader
+// panic.
 func recoverYAML(err *error) {
 	if p := recover(); p != nil {
 		*err = fmt.Errorf("%w: %v", ErrInvalidDocument, p)
@@ -199,7 +195,7 @@ func checkRequires(apiVersion string, requires []string) error {
 	return nil
 }
 
-// at fills in the lines of the field errors in err from the document's tree.
+// at sets the line of each field error in err, found in the document's tree.
 func at(root *yaml.Node, err error) error {
 	var fe *FieldError
 	if errors.As(err, &fe) && fe.Line == 0 {
@@ -244,11 +240,10 @@ var (
 // maxShare keeps the arithmetic of the split exact.
 const maxShare = 1 << 20
 
-// Validate reports everything that is wrong with the channel: each problem is a
-// [*FieldError], several are joined.
+// Validate returns all errors in the channel. Each is a [*FieldError]; several are joined.
 func (c *Channel) Validate() error {
 	v := validator{}
-	v.check(channelName.MatchString(c.Name), "channel", "bad name %q (want %s)", c.Name, channelName)
+	v.check(channelName.MatchString(c.Name), "channel", "bad name %q: %v (want %s)", c.Name, value.FlawOf(c.Name, channelName), channelName)
 	v.check(c.Revision > 0, "revision", "%d is not positive", c.Revision)
 	v.check(c.State == Idle || c.State == Active, "state", "unknown state %q (want idle or active)", c.State)
 	v.check(c.WhenEmpty == UseOther || c.WhenEmpty == Fail || c.WhenEmpty == "", "whenEmpty", "unknown policy %q (want other or fail)", c.WhenEmpty)
@@ -256,7 +251,7 @@ func (c *Channel) Validate() error {
 	seen := map[string]bool{}
 	for i, s := range c.Services {
 		field := fmt.Sprintf("services[%d]", i)
-		v.check(serviceName.MatchString(s), field, "bad service name %q", s)
+		v.check(serviceName.MatchString(s), field, "bad service name %q: %v", s, value.FlawOf(s, serviceName))
 		v.check(!seen[s], field, "service %q is listed twice", s)
 		seen[s] = true
 	}
@@ -287,13 +282,13 @@ func (c *Channel) validateSplit(v *validator) {
 	}
 }
 
-// Validate reports everything that is wrong with the index.
+// Validate returns all errors in the index.
 func (ix *Index) Validate() error {
 	v := validator{}
 	v.check(ix.Revision > 0, "revision", "%d is not positive", ix.Revision)
 	for _, name := range slices.Sorted(maps.Keys(ix.Channels)) {
 		rev := ix.Channels[name]
-		v.check(channelName.MatchString(name), "channels."+name, "bad channel name")
+		v.check(channelName.MatchString(name), "channels."+name, "bad channel name: %v", value.FlawOf(name, channelName))
 		v.check(rev > 0, "channels."+name, "revision %d is not positive", rev)
 	}
 	for _, name := range slices.Sorted(maps.Keys(ix.Lists)) {
@@ -301,14 +296,14 @@ func (ix *Index) Validate() error {
 	}
 	for _, service := range slices.Sorted(maps.Keys(ix.Owners)) {
 		channel := ix.Owners[service]
-		v.check(serviceName.MatchString(service), "owners."+service, "bad service name")
-		v.check(channelName.MatchString(channel), "owners."+service, "bad channel name %q", channel)
+		v.check(serviceName.MatchString(service), "owners."+service, "bad service name: %v", value.FlawOf(service, serviceName))
+		v.check(channelName.MatchString(channel), "owners."+service, "bad channel name %q: %v", channel, value.FlawOf(channel, channelName))
 	}
 	ix.validateLanes(&v)
 	return errors.Join(v.errs...)
 }
 
-// maxProblems bounds how many problems of one document are reported.
+// maxProblems limits the number of errors that are reported for one document.
 const maxProblems = 10
 
 type validator struct{ errs []error }

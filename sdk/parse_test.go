@@ -23,7 +23,7 @@ whenEmpty: other
 release: {id: 2026-11-21-a, stable: green}
 `
 
-// edited replaces one line of the good document, found by its key.
+// edited replaces one line of the valid document, found by its key.
 func edited(key, line string) string {
 	lines := strings.SplitAfter(goodDocument, "\n")
 	for i := range lines {
@@ -52,12 +52,12 @@ func TestParseGood(t *testing.T) {
 	}
 }
 
-// TestParseBad: each of these is refused by publishers and, unless tolerant is
-// set, by readers, with the line and the field in the text.
+// TestParseBad: publishers reject each of these documents. Readers reject them too, unless
+// tolerant is set. The error contains the line and the field.
 func TestParseBad(t *testing.T) {
 	tests := []struct {
 		name, doc string
-		want      string // part of the error
+		want      string // substring of the error
 		is        error
 		tolerant  bool
 	}{
@@ -170,8 +170,8 @@ func TestParseIndexBad(t *testing.T) {
 	}
 }
 
-// TestIndexProblemsAreStable: the same bad index gives the same text each time,
-// or it would be logged and published again at each poll.
+// TestIndexProblemsAreStable: the same invalid index must always give the same error text.
+// Otherwise each poll would log it and publish a new snapshot.
 func TestIndexProblemsAreStable(t *testing.T) {
 	doc := "apiVersion: bluegreen/v1\nrevision: 7\nchannels: {A: 0, B: 0, C: 0}\nowners: {x y: z, y z: z}\n"
 	_, first := ParseIndex(doc)
@@ -182,7 +182,7 @@ func TestIndexProblemsAreStable(t *testing.T) {
 	}
 }
 
-// TestRoundTrip: what is rendered parses strictly to the same and renders the same.
+// TestRoundTrip: a rendered document parses strictly to the same value and renders identically.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		ch := genChannel("shop").Draw(t, "channel")

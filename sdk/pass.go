@@ -9,26 +9,27 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// PassAttribute is the attribute that a request shows a pass in.
+// PassAttribute is the attribute of a request that contains a pass.
 const PassAttribute = "bluegreen-pass"
 
-// Passes let named people come to a colour whatever its share is, to try the new code
-// before anybody else is served by it. A pass only changes what the root of a request
-// decides; from there on the decision travels as any other.
+// Passes give named guests access to a colour regardless of its share, so that they can test the
+// new code before other users get it. A pass only affects the decision at the root of a request.
+// After that, the decision travels with the request like any other.
 type Passes struct {
-	Keys   []string `yaml:"keys,flow" json:"keys"` // public keys (ed25519, base64) of who signs passes
+	Keys   []string `yaml:"keys,flow" json:"keys"` // public keys (ed25519, base64) that verify passes
 	Guests []Guest  `yaml:"guests" json:"guests"`
 }
 
-// Guest is somebody whose passes count.
+// Guest is a person with valid passes.
 type Guest struct {
 	Name  string    `yaml:"name" json:"name"`
 	Color Color     `yaml:"color" json:"color"`
 	Until time.Time `yaml:"until" json:"until"`
-	By    string    `yaml:"by" json:"by"` // who has let him in
+	By    string    `yaml:"by" json:"by"` // name of the operator that added the guest
 }
 
 const (
@@ -38,13 +39,14 @@ const (
 
 var guestName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9@._+-]{0,63}$`)
 
-// SignPass makes the text of a pass for a guest: name, channel, colour and end, signed.
+// SignPass returns the text of a pass for a guest. It contains the name, channel, colour and
+// expiry, and a signature.
 func SignPass(key ed25519.PrivateKey, channel string, g Guest) string {
 	text := strings.Join([]string{g.Name, channel, g.Color.String(), strconv.FormatInt(g.Until.Unix(), 10)}, "~")
 	return text + "~" + base64.RawURLEncoding.EncodeToString(ed25519.Sign(key, []byte(text)))
 }
 
-// passes are those of a channel, compiled.
+// passes are the compiled [Passes] of a channel.
 type passes struct {
 	keys   []ed25519.PublicKey
 	guests []Guest
@@ -71,8 +73,9 @@ func publicKey(text string) (ed25519.PublicKey, error) {
 	return key, err
 }
 
-// admit says which colour a pass leads to; Neutral and why not, if to none. One of
-// another channel is no fault. What is cheap is looked at first: anybody can send one.
+// admit returns the colour of a pass. If the pass is not valid, it returns Neutral and the
+// reason. A pass for another channel is ignored without a reason. The cheap checks come first,
+// because any client can send a pass.
 func (c *compiled) admit(text string, now func() time.Time) (Color, Ignored) {
 	signed, signature, ok := cutLast(text)
 	head, end, ok2 := cutLast(signed)
@@ -97,7 +100,7 @@ func (c *compiled) admit(text string, now func() time.Time) (Color, Ignored) {
 	return color, 0
 }
 
-// cutLast cuts the last field off.
+// cutLast splits s at the last "~".
 func cutLast(s string) (before, after string, ok bool) {
 	i := strings.LastIndexByte(s, '~')
 	if i < 0 {
@@ -106,8 +109,8 @@ func cutLast(s string) (before, after string, ok bool) {
 	return s[:i], s[i+1:], true
 }
 
-// invited finds the guest whom the pass was signed for: one that was revoked stays so
-// when its person gets another.
+// invited reports whether the pass belongs to a current guest. It also compares the expiry, so
+// that a revoked pass stays invalid when the same person gets a new one.
 func (c *compiled) invited(name string, color Color, until int64) bool {
 	for i := range c.passes.guests {
 		g := &c.passes.guests[i]
@@ -142,7 +145,7 @@ func (c *Channel) validatePasses(v *validator) {
 	}
 	for i, g := range c.Passes.Guests {
 		field := fmt.Sprintf("passes.guests[%d]", i)
-		v.check(guestName.MatchString(g.Name), field+".name", "bad name %q (want %s)", g.Name, guestName)
+		v.check(guestName.MatchString(g.Name), field+".name", "bad name %q: %v (want %s)", g.Name, value.FlawOf(g.Name, guestName), guestName)
 		v.check(!g.Until.IsZero(), field+".until", "is missing: every pass ends")
 		v.check(g.Color != Neutral, field+".color", "must be blue or green")
 		v.check(g.Color == Neutral || c.StageOf(g.Color) >= Registered, field+".color", "%s is out: open it first", g.Color)

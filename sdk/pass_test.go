@@ -14,7 +14,7 @@ var (
 	noon     = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 )
 
-// guests are of a channel whose blue has the new code and no share.
+// guests returns a channel in which blue has the new code and no share.
 func guests(c *Channel) {
 	c.Requires, c.Share, c.Stage = []string{"passes"}, PerColor[int]{Green: 1}, PerColor[Stage]{Registered, Full}
 	c.Passes = &Passes{
@@ -57,7 +57,7 @@ func TestPass(t *testing.T) {
 		if d.Color != tt.color || d.Reason != tt.reason || d.Ignored != tt.ignored {
 			t.Errorf("%s: %s by %s, ignored %q, want %s by %s, %q", name, d.Color, d.Reason, d.Ignored, tt.color, tt.reason, tt.ignored)
 		}
-		// From the root on it is a decision like any other.
+		// After the root, the decision is like any other.
 		call := r.Decide(Caller{Service: "gateway"}, "order", Request{Carried: []Decision{d}}, LiveOf(Blue, Green))
 		if call.Color != tt.color || call.Reason != Carried {
 			t.Errorf("%s: the call goes to %s by %s", name, call.Color, call.Reason)
@@ -88,7 +88,7 @@ func TestPassesAreRefused(t *testing.T) {
 	}
 }
 
-// FuzzPass: nothing but a signed text is let in, and nothing panics.
+// FuzzPass: only a signed pass is accepted, and no input causes a panic.
 func FuzzPass(f *testing.F) {
 	r := rulesOf(channel(guests))
 	good := SignPass(signer, "shop", Guest{Name: "ann@example.com", Color: Blue, Until: noon})

@@ -2,14 +2,14 @@ package sdk
 
 import "errors"
 
-// ErrConflict is returned by a compare-and-swap publish when the document is
-// not the one that it was to replace: somebody else has published in between.
+// ErrConflict is returned by a compare-and-swap publish if another writer has changed the
+// document since it was read.
 var ErrConflict = errors.New("the document has changed in between")
 
-// ErrPermanent is wrapped by what a source or a publisher answers that it will
-// answer again: it is closed, it refuses, or it cannot do what is asked.
+// ErrPermanent is wrapped by errors of a source or publisher that a retry cannot fix: it is
+// closed, it refuses the request, or it does not support it.
 var ErrPermanent = errors.New("this will not pass")
 
-// DocumentHash returns the short fingerprint by which a [ChannelReport] names
-// the document that a process has read.
+// DocumentHash returns the short fingerprint that a [ChannelReport] contains for the document
+// that a process has read.
 func DocumentHash(text string) string { return hashDocument(text) }

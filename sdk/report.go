@@ -5,30 +5,29 @@ import (
 	"time"
 )
 
-// Report is what the SDK tells of a process: the agent report. It is what
-// control's barriers and certificates rest on.
+// Report is the state of a process that the SDK sends to control: the agent report. Control uses
+// it to decide whether all processes have converged, and to issue certificates.
 type Report struct {
 	Identity Identity
-	Address  string // that the process reports from, as the reader sees it
-	Seq      int64  // grows with each report of this life
+	Address  string // address that the process reports from, as the reader sees it
+	Seq      int64  // increases with each report of the same process
 	At       time.Time
 	Origin   Origin
-	Index    int64           // revision of the index that the process follows, all its channels included
-	Channels []ChannelReport // the active ones, and those that changed lately
-	Problems []string        // what is wrong with the rules as read, shortened
-	Caps     []string        // which adapters run: rpc, mq, job
-	Leaving  bool            // shutting down: once it is gone, it is not missed
+	Index    int64           // revision of the index that the process follows, including all its channels
+	Channels []ChannelReport // the active ones, and recently changed ones
+	Problems []string        // errors in the rules that the process has read, shortened
+	Caps     []string        // names of the running adapters: rpc, mq, job
+	Leaving  bool            // shutting down; the process does not count as missing later
 	Sights                   // of services that a channel names, active or not
 	Messages Messages
-	Lines    []LineReport // by name
-	InLanes  []string     // closing lanes of which the process has requests under way, by name
+	Lines    []LineReport // sorted by name
+	InLanes  []string     // closing lanes with in-flight requests in this process, sorted by name
 }
 
-// Sights is what a process sees of others, as a caller, that stands in the way of
-// moving a channel.
+// Sights contains the observations that a process makes as a caller and that can block a release.
 type Sights struct {
-	Uncoloured []Sighting // instances without a colour, a few of each service
-	Shared     []string   // services that stand behind one interface, by name, with commas: "order,stock"
+	Uncoloured []Sighting // instances without a colour, at most 4 of each service
+	Shared     []string   // groups of services that provide the same interface, such as "order,stock"
 }
 
 // Sighting is one instance that a process sees in the registry.
@@ -42,38 +41,48 @@ type ChannelReport struct {
 	Channel   string
 	Revision  int64  // of the rules that the process has
 	Hash      string // short hash of the document as read
-	Converged int64  // the revision that everything in the process follows and sees
+	Converged int64  // the revision that all parts of the process follow and see
 	Blind     []string
 	InFlight  PerColor[int64]
-	Starts    PerColor[int64] // in the life of the process
-	Work      []Work          // of the process itself, if it belongs to the channel and that is active
+	Starts    PerColor[int64] // since the process started
+	// Undecided is the revision at which the process last received a request without decisions
+	// from another process. It is 1 if there was no such request, and 0 if the process does not
+	// report this.
+	Undecided int64
+	Work      []Work // of this process, if the channel is active and contains its service
 	Load      Load
 }
 
-// Load is what a process carries of a channel while that is active. Before it was
-// measured for the first time it is zero.
+// Load is the load of a process from one active channel. It is zero before the first measurement.
 type Load struct {
-	// Revision is that of the rules when it was measured.
+	// Revision is the revision of the rules at the time of the measurement.
 	Revision int64
-	// Started is how many requests begin per second, over the last half minute in
-	// which the rules had the revision.
+	// Started is the number of requests that start per second. It is a mean over the last 30 s in
+	// which the rules had this revision.
 	Started PerColor[float64]
-	// Drawn is how many of them had their colour drawn here, by the share alone.
+	// Drawn is the part of Started for which this process chose the colour by the share alone.
 	Drawn PerColor[float64]
-	// Peak is the most of both colours in 5 s in the life of the process, per second.
+	// Peak is the highest number of requests that started per second, of both colours together. It
+	// is measured over 5 s, since the process started.
 	Peak float64
-	// InFlight is the mean of both colours over the same time, PeakInFlight the
-	// highest mean of 5 s in the life of the process.
+	// InFlight is the mean number of in-flight requests of both colours, over the same time as
+	// Started. PeakInFlight is the highest mean over 5 s since the process started.
 	InFlight, PeakInFlight float64
-	// P99 is what 99 of 100 requests took in this process at most, from begin to end,
-	// over the same time; 0 if fewer than 100 were timed. It is up to a quarter too
-	// long. A quarter of the requests are timed.
+	// P99 is the duration that 99 % of the requests did not exceed in this process, from begin to
+	// end, over the same time as Started. It is 0 if fewer than 100 requests were timed. A quarter
+	// of the requests are timed. The value is up to a quarter too high.
 	P99 time.Duration
-	// Errors and Warnings were logged in the last minute, if the process counts them.
+	// Errors and Warnings are the numbers of log entries in the last minute, if the process counts
+	// them.
 	Errors, Warnings PerColor[int64]
+	// P50 is the duration that half of the requests did not exceed, measured like P99.
+	P50 time.Duration
+	// Failed is the number of requests that ended with an error in the last minute, if the process
+	// counts them: see [Counter.Failed].
+	Failed PerColor[int64]
 }
 
-// Of returns the report about one channel.
+// Of returns the report about one channel, and whether there is one.
 func (r *Report) Of(channel string) (ChannelReport, bool) {
 	for _, c := range r.Channels {
 		if c.Channel == channel {
@@ -83,32 +92,32 @@ func (r *Report) Of(channel string) (ChannelReport, bool) {
 	return ChannelReport{}, false
 }
 
-// Reporter takes reports to where control reads them. Report is called by one
-// goroutine at a time, with the newest state; an error is retried later.
+// Reporter delivers reports to the place where control reads them. The client calls Report from
+// one goroutine at a time, with the newest state. After an error, it tries again later.
 type Reporter interface {
 	Report(ctx context.Context, r Report) error
-	// Close withdraws the process's report: it says goodbye.
+	// Close withdraws the process's report when the process shuts down.
 	Close(ctx context.Context) error
 }
 
-// Part is something in this process that follows the rules: its registration,
-// its routers, its consumers, its jobs.
+// Part is a component of this process that follows the rules, such as its registration, its
+// routers, its consumers or its jobs.
 type Part interface {
-	// Behind names what does not follow the channel's rules yet, or what it
-	// cannot see ("payment/blue"); nil when all does. It is called by one
-	// goroutine, must not block, and must not call the Client.
+	// Behind returns the names of everything that does not follow the channel's rules yet, or that
+	// the part cannot see, such as "payment/blue". It returns nil if everything follows. The
+	// client calls Behind from one goroutine. Behind must not block, and must not call the Client.
 	Behind(ch *Channel) []string
 }
 
-// Observer is a [Part] that also sees other processes.
+// Observer is a [Part] that also observes other processes.
 type Observer interface {
 	Part
-	// Observe returns what the part sees now, in any order. The rules of Behind
-	// hold for it, too.
+	// Observe returns the current observations of the part, in any order. Like Behind, it must not
+	// block, and must not call the Client.
 	Observe() Sights
 }
 
-// PartFunc makes a Part of a function.
+// PartFunc is an adapter that makes a function a [Part].
 type PartFunc func(ch *Channel) []string
 
 // Behind calls f.

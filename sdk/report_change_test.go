@@ -5,10 +5,10 @@ import (
 	"testing/synctest"
 )
 
-// Between new rules and the answers of the parts, a report says all of the revision
-// before: control would take its hash for that of another document.
+// After a change of the rules, and until the parts have answered, a report describes only the
+// previous revision. Otherwise control would assign the hash to the wrong document.
 func TestReportWhileRulesChange(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *world, _ *counting, _ *blindPart) {
+	reporting(t, 0, func(t *testing.T, w *testClient, _ *counting, _ *blindPart) {
 		want := map[int64]string{}
 		for _, rev := range []int64{5, 6} {
 			want[rev] = hashDocument(document(t, channel(revision(rev))))

@@ -10,18 +10,18 @@ import (
 
 func publishedAt(at time.Time) func(*Channel) { return func(c *Channel) { c.Publish.At = at } }
 
-// TestIdleChannelsThatChangedLately: of the idle channels that are none of its
-// business a process reports those that were published last. Control waits for the
-// one that was just finished, whatever else the process is blind to.
+// TestIdleChannelsThatChangedLately: a process reports the recently published idle channels, even
+// those that do not list its service. Control waits for the channel whose release has just
+// finished, even if the process is blind to other colours.
 func TestIdleChannelsThatChangedLately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now().UTC()
 		var channels []*Channel
-		for i := range 6 { // b0 and b1 at the same time, and so on
+		for i := range 6 { // b0 and b1 have the same time, and so on
 			channels = append(channels, channel(idle, named(fmt.Sprintf("b%d", i), fmt.Sprintf("s%d", i)), publishedAt(began.Add(time.Duration(i/2)*time.Second))))
 		}
 		mail := named("mail", "mail")
-		w, r := newWorld(t, append(channels, channel(mail), channel(idle, named("own", "order")))...), &counting{}
+		w, r := newTestClient(t, append(channels, channel(mail), channel(idle, named("own", "order")))...), &counting{}
 		c := w.start(WithReporter(r))
 		defer w.stop()
 		c.AddPart("rpc", PartFunc(func(ch *Channel) []string {

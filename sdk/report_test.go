@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// counting is a Reporter that keeps everything.
+// counting is a Reporter that stores all reports.
 type counting struct {
 	mu      sync.Mutex
 	reports []Report
@@ -52,7 +52,7 @@ func (c *counting) last(t *testing.T) (Report, ChannelReport) {
 	return r, of
 }
 
-// blindPart is behind by what it is told to be.
+// blindPart is a part whose Behind result is set by the test.
 type blindPart struct {
 	mu    sync.Mutex
 	blind []string
@@ -71,11 +71,11 @@ func (p *blindPart) Behind(*Channel) []string {
 	return p.blind
 }
 
-// reporting runs f on a client that has sent its first report and has one part.
-func reporting(t *testing.T, jitter time.Duration, f func(t *testing.T, w *world, r *counting, p *blindPart)) {
+// reporting runs f with a client that has one part and has sent its first report.
+func reporting(t *testing.T, jitter time.Duration, f func(t *testing.T, w *testClient, r *counting, p *blindPart)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel(revision(5)))
+		w := newTestClient(t, channel(revision(5)))
 		r, p := &counting{}, &blindPart{}
 		c := w.start(WithReporter(r), WithJitter(func(time.Duration) time.Duration { return jitter }))
 		defer w.stop()
@@ -86,7 +86,7 @@ func reporting(t *testing.T, jitter time.Duration, f func(t *testing.T, w *world
 	})
 }
 
-func (w *world) reports(r *counting, before, want int) {
+func (w *testClient) reports(r *counting, before, want int) {
 	w.t.Helper()
 	synctest.Wait()
 	if got := r.n() - before; got != want {
@@ -95,7 +95,7 @@ func (w *world) reports(r *counting, before, want int) {
 }
 
 func TestReportContent(t *testing.T) {
-	reporting(t, time.Second, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	reporting(t, time.Second, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		w.reports(r, 0, 1)
 		got, shop := r.last(t)
 		if got.Seq != 1 || got.Origin != FromSource || got.Index != 1 || got.Identity.Boot == "" || got.Identity.Service != "order" || !slices.Equal(got.Caps, []string{"rpc"}) {
@@ -113,7 +113,7 @@ func TestReportContent(t *testing.T) {
 
 func TestNoReportBeforeTheRules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, r := newWorld(t, channel()), &counting{}
+		w, r := newTestClient(t, channel()), &counting{}
 		w.source.SetError(errDown)
 		c := w.start(WithReporter(r))
 		defer w.stop()
@@ -128,14 +128,14 @@ func TestNoReportBeforeTheRules(t *testing.T) {
 	})
 }
 
-// What a process carries is told once in a revision.
+// The load of a process is reported once per revision.
 func TestNoReportWithoutAChange(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	reporting(t, 0, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		before := r.n()
 		count := w.client.Activity().Counter("shop")
 		for range 3600 {
 			w.client.Recheck()
-			count.Begin(Blue) // not closing: nobody waits for this
+			count.Begin(Blue) // not closing: control does not wait for this
 			count.End(Blue)
 			time.Sleep(time.Second)
 		}
@@ -147,7 +147,7 @@ func TestNoReportWithoutAChange(t *testing.T) {
 }
 
 func TestBlindThenConverged(t *testing.T) {
-	reporting(t, 2*time.Second, func(t *testing.T, w *world, r *counting, p *blindPart) {
+	reporting(t, 2*time.Second, func(t *testing.T, w *testClient, r *counting, p *blindPart) {
 		p.set(w.client, "payment/green", "payment/blue", "payment/blue")
 		before := r.n()
 		w.publish(channel(revision(6)))
@@ -173,7 +173,7 @@ func TestBlindThenConverged(t *testing.T) {
 		if got, shop := r.last(t); shop.Converged != 6 || shop.Blind != nil || got.Index != 2 {
 			t.Errorf("report %+v of index %d, want converged at 6, index 2", shop, got.Index)
 		}
-		p.set(w.client, "stock/blue") // an instance died: converged is taken back
+		p.set(w.client, "stock/blue") // an instance died: the process is no longer converged
 		time.Sleep(2 * time.Second)
 		w.reports(r, before, 3)
 		if _, shop := r.last(t); shop.Converged != 0 {
@@ -190,10 +190,10 @@ func TestBlindThenConverged(t *testing.T) {
 	})
 }
 
-// TestPublishIsOneReport: a revision that converges within the jitter costs one
-// report, however often parts and documents change meanwhile.
+// TestPublishIsOneReport: if a process converges within the random delay, a revision causes one
+// report, even if parts and documents change several times.
 func TestPublishIsOneReport(t *testing.T) {
-	reporting(t, 5*time.Second, func(t *testing.T, w *world, r *counting, p *blindPart) {
+	reporting(t, 5*time.Second, func(t *testing.T, w *testClient, r *counting, p *blindPart) {
 		for rev := int64(6); rev < 16; rev++ {
 			before, start := r.n(), time.Now()
 			p.set(w.client, "own registration", "payment/blue")
@@ -216,10 +216,29 @@ func TestPublishIsOneReport(t *testing.T) {
 	})
 }
 
-// TestBlindnessThatLastsIsReportedSlowly: what a process is blind to may change
-// with every push; this costs one report, then at most one per minute.
+// TestShorterDelayEndsALongerOne: a report may be waiting for the long random delay of the
+// settings. A release that starts with a shorter delay does not wait for it.
+func TestShorterDelayEndsALongerOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, r := newTestClient(t, channel(idle)), &counting{}
+		w.start(WithReporter(r), WithJitter(func(bound time.Duration) time.Duration { return bound }))
+		defer w.stop()
+		synctest.Wait()
+		time.Sleep(DefaultJitter / 10)
+		published := time.Now()
+		w.put(channel(revision(2), func(ch *Channel) { ch.Release.Jitter = Duration(time.Millisecond) }))
+		time.Sleep(2 * time.Millisecond)
+		w.reports(r, 0, 1)
+		if _, shop := r.last(t); shop.Converged != 2 {
+			t.Errorf("%v after the release began the report says revision %d, want 2", time.Since(published), shop.Converged)
+		}
+	})
+}
+
+// TestBlindnessThatLastsIsReportedSlowly: the list of colours that a process is blind to may
+// change with every push. This causes one report, and then at most one per minute.
 func TestBlindnessThatLastsIsReportedSlowly(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *world, r *counting, p *blindPart) {
+	reporting(t, 0, func(t *testing.T, w *testClient, r *counting, p *blindPart) {
 		p.set(w.client, "0")
 		synctest.Wait()
 		before := r.n()
@@ -243,10 +262,10 @@ func TestBlindnessThatLastsIsReportedSlowly(t *testing.T) {
 	})
 }
 
-// TestBlindnessThatOutlastsARevision: a process that is kept from following says
-// of each revision that it has it.
+// TestBlindnessThatOutlastsARevision: a process that cannot follow the rules still reports each
+// revision that it has read.
 func TestBlindnessThatOutlastsARevision(t *testing.T) {
-	reporting(t, time.Second, func(t *testing.T, w *world, r *counting, p *blindPart) {
+	reporting(t, time.Second, func(t *testing.T, w *testClient, r *counting, p *blindPart) {
 		p.set(w.client, "registry: overridden")
 		time.Sleep(time.Minute)
 		for rev := int64(6); rev < 9; rev++ {
@@ -261,11 +280,14 @@ func TestBlindnessThatOutlastsARevision(t *testing.T) {
 	})
 }
 
-// TestThreeReportsPerRevision: converged, in flight to zero, from zero; no more,
-// while a closing colour comes and goes.
+// TestThreeReportsPerRevision: a revision causes a report when the process converges, when the
+// in-flight requests reach 0, and when they rise again. Further changes of a closing colour cause
+// none. The random delay is that of a very large fleet, which does not report its load in this time.
 func TestThreeReportsPerRevision(t *testing.T) {
-	closing := func(rev int64) *Channel { return channel(revision(rev), share(0, 1), stage(Registered, Full)) }
-	reporting(t, time.Second, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	closing := func(rev int64) *Channel {
+		return channel(revision(rev), share(0, 1), stage(Registered, Full), func(ch *Channel) { ch.Release.Jitter = Duration(time.Hour) })
+	}
+	reporting(t, time.Second, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		count := w.client.Activity().Counter("shop")
 		count.Begin(Blue)
 		count.Begin(Green)
@@ -309,10 +331,10 @@ func TestThreeReportsPerRevision(t *testing.T) {
 	})
 }
 
-// TestStartsOnAnOutColor: a request that begins on a drained colour is told,
-// even if it is over before the report is made.
+// TestStartsOnAnOutColor: a request that starts on a drained colour is reported, even if it ends
+// before the report is sent.
 func TestStartsOnAnOutColor(t *testing.T) {
-	reporting(t, time.Second, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	reporting(t, time.Second, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		w.publish(channel(revision(6), share(0, 1), stage(Out, Full)))
 		time.Sleep(time.Minute)
 		before := r.n()
@@ -328,7 +350,7 @@ func TestStartsOnAnOutColor(t *testing.T) {
 }
 
 func TestReporterErrorsAreRetried(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *world, r *counting, p *blindPart) {
+	reporting(t, 0, func(t *testing.T, w *testClient, r *counting, p *blindPart) {
 		r.setError(errors.New("down"))
 		before := r.n()
 		p.set(w.client, "payment/blue")
@@ -349,7 +371,7 @@ func TestReporterErrorsAreRetried(t *testing.T) {
 }
 
 func TestTwoPartsAndOneThatPanics(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *world, r *counting, p *blindPart) {
+	reporting(t, 0, func(t *testing.T, w *testClient, r *counting, p *blindPart) {
 		broken := true
 		var mu sync.Mutex
 		w.client.AddPart("mq", PartFunc(func(ch *Channel) []string {
@@ -380,10 +402,10 @@ func TestTwoPartsAndOneThatPanics(t *testing.T) {
 	})
 }
 
-// TestIndexIsFollowedOnlyWithAllChannels: the report names an index revision
-// only if every channel is followed as that index says.
+// TestIndexIsFollowedOnlyWithAllChannels: the report names an index revision only if the process
+// follows every channel at the revision in that index.
 func TestIndexIsFollowedOnlyWithAllChannels(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	reporting(t, 0, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		w.index.Channels["shop"] = 6
 		w.source.Put(ChannelDataID("shop"), "broken: [")
 		w.putIndex()
@@ -400,9 +422,9 @@ func TestIndexIsFollowedOnlyWithAllChannels(t *testing.T) {
 	})
 }
 
-// TestCapsAreReported: an adapter that joins late is told.
+// TestCapsAreReported: an adapter that is added later causes a report.
 func TestCapsAreReported(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	reporting(t, 0, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		before := r.n()
 		w.client.AddPart("job", PartFunc(func(*Channel) []string { return nil }))
 		w.reports(r, before, 1)
@@ -413,7 +435,7 @@ func TestCapsAreReported(t *testing.T) {
 }
 
 func TestGoodbyeDoesNotWaitForTheDelay(t *testing.T) {
-	reporting(t, 5*time.Second, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	reporting(t, 5*time.Second, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		before, began := r.n(), time.Now()
 		leaving := false
 		r.onClose = func() { got, _ := r.last(t); leaving = got.Leaving }

@@ -6,26 +6,28 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// Ring is a part of the tenants of a channel, who are told apart by its Key. Rings are
-// opened one after the other by the share of the colour with the new code: that of a
-// ring up to 20 has all its tenants when the share is 20 %, and none of the next ring.
-// A tenant is in one ring, and at one place in it, for the whole release.
+// Ring is a group of a channel's tenants. The channel's Key identifies the tenant of a request.
+// Rings open one after the other as the share of the colour with the new code grows: at a share
+// of 20 %, a ring with UpTo 20 has all its tenants on the new code, and the next ring has none. A
+// tenant stays in the same ring, and at the same position in it, for the whole release.
 type Ring struct {
 	Name    string `yaml:"name" json:"name"`
 	Comment string `yaml:"comment,omitempty" json:"comment,omitempty"`
-	UpTo    int    `yaml:"upTo" json:"upTo"` // percent; the last ring's is 100
-	// In and List are its tenants. A ring without them has those who are in no other.
+	UpTo    int    `yaml:"upTo" json:"upTo" input:"percent"` // percent; 100 for the last ring
+	// In and List name the tenants. A ring without both contains all tenants that are in no other
+	// ring.
 	In   []string `yaml:"in,flow,omitempty" json:"in,omitempty"`
 	List string   `yaml:"list,omitempty" json:"list,omitempty"`
 }
 
-// named reports whether the ring says who is in it.
+// named reports whether the ring names its tenants.
 func (r *Ring) named() bool { return len(r.In) > 0 || r.List != "" }
 
-// members are the conditions that its tenants meet one of.
+// members returns the conditions for the ring's tenants. A tenant meets at least one of them.
 func (r *Ring) members(key string) (each []Condition) {
 	if len(r.In) > 0 {
 		each = append(each, Condition{Attribute: key, In: r.In})
@@ -36,7 +38,7 @@ func (r *Ring) members(key string) (each []Condition) {
 	return each
 }
 
-// Zero keeps a colour without a share until a person lifts it.
+// Zero keeps the share of a colour at 0 until an operator removes it.
 type Zero struct {
 	Color Color     `yaml:"color" json:"color"`
 	By    string    `yaml:"by" json:"by"`
@@ -44,12 +46,13 @@ type Zero struct {
 	Why   string    `yaml:"why,omitempty" json:"why,omitempty"`
 }
 
-// String is for people.
+// String returns a readable description.
 func (z *Zero) String() string {
 	return strings.TrimSuffix(fmt.Sprintf("%s is kept at zero since %s by %s: %s", z.Color, z.At.Format(time.RFC3339), z.By, z.Why), ": ")
 }
 
-// Gray is the colour that a release begins with: the one that is not stable, else blue.
+// Gray returns the colour that gets the new code first: the one that is not stable, or blue if
+// none is stable.
 func (c *Channel) Gray() Color {
 	if c.Release.Stable == Neutral {
 		return Blue
@@ -57,18 +60,18 @@ func (c *Channel) Gray() Color {
 	return c.Release.Stable.Other()
 }
 
-// ringPrefix begins the reason of a decision by ring.
+// ringPrefix begins the reason of a decision by a ring.
 const ringPrefix = "ring:"
 
 // ring is a compiled [Ring].
 type ring struct {
-	from, width uint64 // on the line of 2^32 points
+	from, width uint64 // position on a line of 2^32 points
 	named       bool
 	members     condition.Test
 	reason      Reason
 }
 
-// rings are those of a channel; rest is the width of those without names.
+// rings are the rings of a channel; rest is the total width of the rings that name no tenants.
 type rings struct {
 	all  []ring
 	rest uint64
@@ -95,7 +98,7 @@ func (c *compiled) compileRings(compiler *condition.Compiler) error {
 	return nil
 }
 
-// place says which ring a tenant is in, and where on the line.
+// place returns the ring of a tenant and the tenant's position on the line.
 func (r *rings) place(hash uint32, asked *condition.Request, seen *condition.Values) (*ring, uint32) {
 	for i := range r.all {
 		if one := &r.all[i]; one.named && one.members.Ask(asked, seen) == condition.Yes {
@@ -113,23 +116,23 @@ func (r *rings) place(hash uint32, asked *condition.Request, seen *condition.Val
 		}
 		at -= one.width
 	}
-	return &r.all[len(r.all)-1], ^uint32(0) // valid rings end in one without names
+	return &r.all[len(r.all)-1], ^uint32(0) // valid rules end with a ring that names no tenants
 }
 
-// byKey decides by the value of the channel's key.
+// byKey decides by the value of the channel's key attribute.
 func (c *compiled) byKey(value string, asked *condition.Request, seen *condition.Values) (Color, Reason) {
 	point := uint32(mix(hashString(value)^c.keySalt) >> 32)
 	if len(c.rings.all) == 0 {
 		return split(point, c.Share), ByKey
 	}
 	one, point := c.rings.place(point, asked, seen)
-	if c.Gray() == Green { // who grows from the upper end of the line
+	if c.Gray() == Green { // green grows from the upper end of the line
 		point = ^point
 	}
 	return split(point, c.Share), one.reason
 }
 
-// explainRings says in which ring the request's tenant is.
+// explainRings returns for each ring whether the request's tenant is in it.
 func (c *compiled) explainRings(asked *condition.Request) (views []EntryView) {
 	var seen condition.Values
 	value, ok := "", false
@@ -158,7 +161,7 @@ func (c *Channel) validateRings(v *validator) {
 	last, names, tenants := 0, map[string]bool{}, map[string]string{}
 	for i := range c.Rings {
 		r, field := &c.Rings[i], fmt.Sprintf("rings[%d]", i)
-		v.check(ringName.MatchString(r.Name), field+".name", "bad name %q", r.Name)
+		v.check(ringName.MatchString(r.Name), field+".name", "bad name %q: %v", r.Name, value.FlawOf(r.Name, ringName))
 		v.check(!names[r.Name], field+".name", "%q stands twice", r.Name)
 		names[r.Name] = true
 		v.check(r.UpTo > last && r.UpTo <= 100, field+".upTo", "%d after %d: want rising percentages up to 100", r.UpTo, last)
@@ -177,7 +180,7 @@ func (c *Channel) validateRings(v *validator) {
 		}
 		if i == len(c.Rings)-1 {
 			v.check(r.UpTo == 100, field+".upTo", "%d: the last ring goes up to 100", r.UpTo)
-			v.check(!r.named(), field, "the last ring takes all who are in no other: it names nobody")
+			v.check(!r.named(), field, "the last ring takes all others: it must not have a list")
 		}
 	}
 }
@@ -187,7 +190,7 @@ func (c *Channel) validateZero(v *validator) {
 		return
 	}
 	v.check(c.Zero.Color != Neutral, "zero.color", "must be blue or green")
-	v.check(c.Zero.By != "", "zero.by", "is missing: who has done it?")
+	v.check(c.Zero.By != "", "zero.by", "is missing: name the author")
 	share := c.Share.Of(c.Zero.Color)
 	v.check(share == 0 || c.Zero.Color == Neutral, "share."+c.Zero.Color.String(), "%d, but %s; a person has to lift it first", share, c.Zero)
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// tenants are a channel that is released by tenant, with the new code on a colour.
+// tenants returns a channel with rings. The colour gray has the new code and the share open.
 func tenants(gray Color, open int) *Channel {
 	return channel(func(c *Channel) {
 		c.Key, c.Requires, c.Release = "tenant", []string{"rings"}, Release{ID: "one", Stable: gray.Other()}
@@ -15,8 +15,8 @@ func tenants(gray Color, open int) *Channel {
 	})
 }
 
-// TestRings: rings open in their order, a tenant never goes back while the share grows,
-// and each is in one ring, on either colour.
+// TestRings: rings open in order, no tenant leaves the new code while the share grows, and each
+// tenant stays in one ring. This holds for both colours.
 func TestRings(t *testing.T) {
 	names := []string{"own", "demo", "friend"}
 	for i := range 4000 {
@@ -43,7 +43,7 @@ func TestRings(t *testing.T) {
 			if got, want := [3]bool{in["own"], in["demo"], in["friend"]}, [3]bool{open >= 20, open >= 20, open >= 40}; got != want && open != 1 {
 				t.Errorf("%s at %d: own, demo and friend are %v, want %v", gray, open, got, want)
 			}
-			want := max(0, open-40) * 4000 / 60 // the ring of all others is 40 to 100
+			want := max(0, open-40) * 4000 / 60 // the ring of all other tenants is 40 to 100
 			if others < want-200 || others > want+200 {
 				t.Errorf("%s at %d: %d other tenants, want about %d", gray, open, others, want)
 			}

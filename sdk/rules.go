@@ -9,15 +9,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// Origin says where a snapshot of rules comes from.
+// Origin is the origin of a snapshot of rules.
 type Origin uint8
 
 // The origins.
 const (
-	NotLoaded  Origin = iota // nothing was read yet in this life: the process is closed
-	FromSource               // read from the source in this life
-	FromFile                 // the last good file, because the source did not answer in time
-	Assumed                  // no source, no file: no channel is assumed active
+	NotLoaded  Origin = iota // the process has not read any rules yet and is closed
+	FromSource               // read from the source by this process
+	FromFile                 // the last-good file, because the source did not answer in time
+	Assumed                  // neither source nor file: no channel is assumed active
 )
 
 // String returns the origin's name.
@@ -25,8 +25,8 @@ func (o Origin) String() string {
 	return [...]string{"not-loaded", "source", "file", "assumed"}[o&3]
 }
 
-// Rules is an immutable snapshot of all channels. Its methods may be called
-// concurrently and allocate nothing unless said otherwise.
+// Rules is an immutable snapshot of all channels. Its methods may be called concurrently. They do
+// not allocate unless their comment says so.
 type Rules struct {
 	index    Index
 	origin   Origin
@@ -37,31 +37,31 @@ type Rules struct {
 	owner    map[string]*compiled  // service → the active channel that it belongs to
 	idle     map[string][]*Channel // service → the idle channels that list it
 	problems []Problem
-	given    []Problem // those that it was made with
+	given    []Problem // those passed to NewRules
 	lists    map[string]*condition.List
 	lanes    laneRules
 }
 
-// compiled is an active channel with what the hot path needs precomputed.
+// compiled is an active channel with precomputed data for the hot path.
 type compiled struct {
 	*Channel
 	salt      uint64
 	keySalt   uint64
-	key       condition.Attribute // of Key
+	key       condition.Attribute // the attribute named by Key
 	entry     []*entry
 	shortlist shortlist[entry]
 	rings     rings
 	passes    passes
-	asks      bool // for attributes
+	asks      bool // the channel's rules need attributes of requests
 }
 
-// Problem is something wrong with the rules as read; the rest of them holds.
+// Problem is an error in the rules that were read. All other rules remain in force.
 type Problem struct {
 	Channel string // "" for the index
 	Err     error
 }
 
-// String is one line for people.
+// String returns the problem as one readable line.
 func (p Problem) String() string {
 	if p.Channel == "" {
 		return "index: " + p.Err.Error()
@@ -69,15 +69,15 @@ func (p Problem) String() string {
 	return "channel " + p.Channel + ": " + p.Err.Error()
 }
 
-// NewRules builds a snapshot from the index and the channels, in any order: the
-// result depends on the values only. A service that two active channels name
-// belongs to its owner in the index, else to the channel with the smaller name;
-// this is noted among the problems. The channels must not change afterwards.
+// NewRules builds a snapshot from the index and the channels. The order of the channels does not
+// matter. If two active channels name the same service, the service belongs to its owner in the
+// index, otherwise to the first channel by name; the conflict is listed in
+// [Rules.Problems]. The channels must not change afterwards.
 func NewRules(origin Origin, index Index, channels []*Channel, problems ...Problem) *Rules {
 	return newRules(origin, index, channels, nil, problems)
 }
 
-// WithLists returns the same rules with the lists that their conditions name.
+// WithLists returns a copy of the rules that uses the given lists in its conditions.
 func (r *Rules) WithLists(lists ...*condition.List) *Rules {
 	byName := make(map[string]*condition.List, len(lists))
 	for _, l := range lists {
@@ -137,28 +137,28 @@ func (r *Rules) addActive(ch *Channel) {
 	}
 }
 
-// Origin says where the snapshot comes from.
+// Origin returns the origin of the snapshot.
 func (r *Rules) Origin() Origin { return r.origin }
 
 // Index returns the index that the snapshot was built with. Its maps must not be changed.
 func (r *Rules) Index() Index { return r.index }
 
-// Settings returns the shared knobs.
+// Settings returns the settings that all processes share.
 func (r *Rules) Settings() Settings { return r.index.Settings }
 
-// Channels returns all channels by name. The slice must not be changed.
+// Channels returns all channels, sorted by name. The slice must not be changed.
 func (r *Rules) Channels() []*Channel { return r.channels }
 
-// Channel returns a channel by its name, or nil.
+// Channel returns the channel with the name, or nil.
 func (r *Rules) Channel(name string) *Channel { return r.byName[name] }
 
-// Problems returns what is wrong with the rules as read. The slice must not be changed.
+// Problems returns the errors in the rules that were read. The slice must not be changed.
 func (r *Rules) Problems() []Problem { return r.problems }
 
 // AnyActive reports whether any channel is active.
 func (r *Rules) AnyActive() bool { return len(r.active) > 0 }
 
-// Asks reports whether an active channel asks for attributes of requests.
+// Asks reports whether the rules need attributes of requests.
 func (r *Rules) Asks() bool { return r.asks }
 
 // ActiveChannel returns the active channel that the service belongs to, or nil.
@@ -169,18 +169,35 @@ func (r *Rules) ActiveChannel(service string) *Channel {
 	return nil
 }
 
-// Jitter bounds the random delay before a registry write of the service: as its
-// active channel says, else as the settings do.
+// Jitter returns the maximum random delay before a registry write of the service. The service's
+// active channel sets it, otherwise the settings.
 func (r *Rules) Jitter(service string) time.Duration {
-	if c := r.owner[service]; c != nil && c.Release.Jitter > 0 {
-		return time.Duration(c.Release.Jitter)
+	if c := r.owner[service]; c != nil {
+		return c.jitter(r.Settings())
 	}
 	return r.Settings().Jitter()
 }
 
-// StageOf returns how far a colour of a service is in: Full if the service is in
-// no active channel or the colour is Neutral. Before any rules were read, a colour
-// is Out: a starting process starts nothing.
+// reportJitter returns the maximum random delay before a report. It is the longest delay of all
+// active channels; a channel that sets none uses the settings. If no channel is active, the
+// delays that idle channels set apply, so that the end of a release is reported as quickly as the
+// release itself.
+func (r *Rules) reportJitter() time.Duration {
+	longest, active := time.Duration(0), r.AnyActive()
+	for _, ch := range r.channels {
+		if ch.IsActive() || !active && ch.Release.Jitter > 0 {
+			longest = max(longest, ch.jitter(r.Settings()))
+		}
+	}
+	if longest == 0 {
+		return r.Settings().Jitter()
+	}
+	return longest
+}
+
+// StageOf returns the stage of a service's colour. It returns Full if the service is in no active
+// channel or the colour is Neutral. Until rules have been read, it returns Out for a colour, so
+// that a starting process starts no work.
 func (r *Rules) StageOf(service string, color Color) Stage {
 	if r.origin == NotLoaded && color != Neutral {
 		return Out

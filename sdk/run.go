@@ -14,11 +14,11 @@ const (
 	retryFirst = 200 * time.Millisecond // first pause after a failed load
 	retryMax   = 5 * time.Second
 	loadLimit  = 10 * time.Second
-	maxInbox   = 16 // pushes of one document that wait to be judged
+	maxInbox   = 16 // pushes of one document that wait to be checked
 	loaders    = 8  // documents that are loaded at the same time
 )
 
-// run is the one goroutine that judges documents and publishes snapshots.
+// run is the only goroutine that checks documents and publishes snapshots.
 func (c *Client) run(ctx context.Context) {
 	next := time.NewTimer(0)
 	defer next.Stop()
@@ -38,7 +38,7 @@ func (c *Client) run(ctx context.Context) {
 		}
 		poll = c.judgeInbox() || poll
 		ok := true
-		if poll || !failing { // while the source fails, only the timer asks it again
+		if poll || !failing { // while the source fails, only the timer triggers another read
 			err := c.read(ctx, poll)
 			if ctx.Err() != nil {
 				return
@@ -63,9 +63,9 @@ func (c *Client) run(ctx context.Context) {
 	}
 }
 
-// judgeInbox applies what has been pushed. Pushes come late and out of order:
-// one that cannot be followed says only that the document must be read again. It
-// reports whether this is true of the index.
+// judgeInbox applies the pushed documents. Pushes can arrive late and out of order, so a rejected
+// push only means that the document must be read again. judgeInbox returns true if the index must
+// be read again.
 func (c *Client) judgeInbox() (readIndex bool) {
 	c.mu.Lock()
 	inbox := c.inbox
@@ -92,7 +92,7 @@ func (c *Client) judgeInbox() (readIndex bool) {
 	return readIndex
 }
 
-// watch starts watching a document, once.
+// watch starts to watch a document, unless it is watched already.
 func (c *Client) watch(dataID string) {
 	if c.watching[dataID] != nil {
 		return
@@ -115,7 +115,7 @@ func (c *Client) watch(dataID string) {
 	c.watching[dataID] = stop
 }
 
-// read reads what is behind, at a poll the index before.
+// read loads all outdated documents. On a poll it reads the index first.
 func (c *Client) read(ctx context.Context, poll bool) (err error) {
 	if poll {
 		err = c.pollIndex(ctx)
@@ -135,22 +135,20 @@ func (c *Client) pollIndex(ctx context.Context) error {
 	return err
 }
 
-// load reads a document. While nothing was read, it waits no longer than the
-// process waits for its first rules: a source that hangs must not delay the last
-// good ones.
+// load reads a document. Until the process has its first rules, load waits no longer than the
+// start timeout: a source that hangs must not delay the use of the last good rules.
 func (c *Client) load(ctx context.Context, dataID string) (string, error) {
 	limit := loadLimit
 	if c.Rules().Origin() == NotLoaded {
-		limit = min(limit, c.cfg.startTimeout-time.Since(c.started))
+		limit = min(limit, c.cfg.startTimeout-c.age())
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return c.source.Load(ctx, dataID)
 }
 
-// loadBehind watches all channels that the index names, and reads those that
-// are older than the index or a hint says. It returns why one of them could not be
-// read.
+// loadBehind watches all channels that the index names. It loads each channel whose revision is
+// older than in the index or in a call of Refresh. It returns the first error.
 func (c *Client) loadBehind(ctx context.Context, poll bool) error {
 	for name := range c.state.index.good.Channels {
 		c.watch(ChannelDataID(name))
@@ -187,16 +185,16 @@ func (c *Client) loadChannels(ctx context.Context, names []string) error {
 			continue
 		}
 		if texts[i] == "" && !c.state.known(name) {
-			continue // a hint about a channel that does not exist here
+			continue // Refresh was called for a channel that does not exist
 		}
 		c.state.setLoaded(name, texts[i])
 	}
 	return first(errs...)
 }
 
-// show makes what was read the present rules. A process that has followed none yet
-// takes what a pushed index names for the rules once all of it was read: what is
-// not yet would count as idle.
+// show publishes the documents read so far. A process that has no rules yet publishes a pushed
+// index only after it has read all channels of that index, because a missing channel would count
+// as idle.
 func (c *Client) show(all bool) {
 	switch origin := c.Rules().Origin(); {
 	case all || origin == FromSource || origin == FromFile:
@@ -206,7 +204,7 @@ func (c *Client) show(all bool) {
 	}
 }
 
-// publish makes a new snapshot if anything changed and tells subscribers.
+// publish builds a new snapshot if anything has changed, and notifies subscribers.
 func (c *Client) publish() {
 	if c.published == c.state.version && c.Rules().Origin() == FromSource {
 		return
@@ -221,13 +219,13 @@ func (c *Client) publish() {
 	}
 }
 
-// install publishes a snapshot unless it says the same as the present one.
+// install publishes a snapshot unless it equals the current one.
 func (c *Client) install(r *Rules) {
 	before := c.Rules()
 	if same(before, r) {
 		return
 	}
-	c.stats.applied.Add(1) // before anybody can see the snapshot
+	c.stats.applied.Add(1) // before the snapshot becomes visible
 	c.rules.Store(r)
 	next := make(chan struct{})
 	close(*c.changed.Swap(&next))
@@ -286,7 +284,7 @@ func (c *Client) logChange(before, now *Rules) {
 	}
 }
 
-// giveUpWaiting falls back to the last good file once the start has taken too long.
+// giveUpWaiting falls back to the last-good file when the start timeout has passed.
 func (c *Client) giveUpWaiting() {
 	if c.Rules().Origin() != NotLoaded {
 		return

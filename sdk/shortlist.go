@@ -7,27 +7,26 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// shortlist finds the rules that can hold for a request without asking each of them: most
-// are about some values of one attribute, such as the tenant. The zero shortlist leaves
-// out nobody.
+// shortlist finds the rules that can match a request without evaluating each of them. Most rules
+// list some values of one attribute, such as the tenant. The zero shortlist returns all rules.
 type shortlist[T any] struct {
 	by     condition.Attribute
-	values map[string][]*T // by value, in the order of the rules; nil: there is no such attribute
-	rest   []*T            // for every other value
+	values map[string][]*T // value → rules in order; nil: no suitable attribute
+	rest   []*T            // for all other values
 }
 
-// maxShortlist bounds what a shortlist keeps; with more, every rule is asked.
+// maxShortlist limits the size of a shortlist. If it would be larger, all rules are evaluated.
 const maxShortlist = 1 << 16
 
-// among returns those of all that can hold. Of the others one condition says no, and so
-// does the rule, whatever else it asks for.
+// among returns the rules that can match the request. Each rule left out has a condition on the
+// attribute that does not match.
 func (s *shortlist[T]) among(all []*T, r *condition.Request, seen *condition.Values) []*T {
 	if s.values == nil {
 		return all
 	}
 	value, ok := seen.Read(r, s.by)
 	if !ok {
-		return all // each of them notes that it is missing
+		return all // each rule must report the missing attribute
 	}
 	if list, ok := s.values[value]; ok {
 		return list
@@ -35,8 +34,8 @@ func (s *shortlist[T]) among(all []*T, r *condition.Request, seen *condition.Val
 	return s.rest
 }
 
-// newShortlist makes one by the attribute that tells most. The conditions of all[i] are
-// when[i].
+// newShortlist builds a shortlist by the attribute that excludes the most rules. when[i] holds
+// the conditions of all[i].
 func newShortlist[T any](all []*T, when [][]Condition, compiler *condition.Compiler) (s shortlist[T]) {
 	attribute := tellingAttribute(when)
 	if attribute == "" {
@@ -59,7 +58,7 @@ func newShortlist[T any](all []*T, when [][]Condition, compiler *condition.Compi
 					list = slices.Clone(s.rest)
 					size += len(list)
 				}
-				if len(list) == 0 || list[len(list)-1] != e { // a value can stand there twice
+				if len(list) == 0 || list[len(list)-1] != e { // a rule may list a value twice
 					list = append(list, e)
 					size++
 				}
@@ -73,8 +72,8 @@ func newShortlist[T any](all []*T, when [][]Condition, compiler *condition.Compi
 	return s
 }
 
-// tellingAttribute is the one by which a value leaves out most rules on average; "" if none
-// leaves out any.
+// tellingAttribute returns the attribute whose values exclude the most rules on average; "" if no
+// attribute excludes any.
 func tellingAttribute(when [][]Condition) (best string) {
 	type use struct {
 		rules, values int

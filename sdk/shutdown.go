@@ -12,16 +12,27 @@ import (
 	"time"
 )
 
-// Phase orders the parts of [Client.Shutdown].
+// Phase is the phase of [Client.Shutdown] in which a hook runs.
 type Phase int
 
-// The phases of a shutdown, in order.
+// The phases of a shutdown, in this order, except StopConnections.
 const (
-	StopJobs     Phase = iota // job gates close, running items finish
-	StopMessages              // consumers leave their groups
+	StopJobs     Phase = iota // close job gates, finish running shards
+	StopMessages              // leave consumer groups
 	StopRPC                   // deregister, finish calls
-	StopClients               // connections close
+	StopClients               // close connections
+
+	StopConnections // end connections that HTTP handlers have taken over; runs between StopRPC and StopClients
 )
+
+// order returns the position of the phase in a shutdown. The numeric values of the phases are
+// released and must not change, so the value of StopConnections does not give its position.
+func (p Phase) order() int {
+	if p == StopConnections {
+		return 2*int(StopRPC) + 1
+	}
+	return 2 * int(p)
+}
 
 type hook struct {
 	phase Phase
@@ -29,25 +40,24 @@ type hook struct {
 	stop  func(context.Context) error
 }
 
-// OnShutdown registers what Shutdown runs in the phase; within a phase, what was
-// registered last runs first. What is registered while Shutdown runs is still
-// run, what is registered afterwards never.
+// OnShutdown registers a function that Shutdown runs in the phase. Within a phase, the function
+// that was registered last runs first. A function that is registered while Shutdown runs is still
+// called. After that, it is never called.
 //
-// The context given to stop ends before that of Shutdown if others come after
-// it; stop should return by then. The name stands in errors.
+// If other functions follow, the context passed to stop ends before that of Shutdown. stop should
+// return by then. Errors contain the name.
 func (c *Client) OnShutdown(phase Phase, name string, stop func(context.Context) error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.hooks = append(c.hooks, hook{phase, name, stop})
 }
 
-// Run waits until the process is told to stop, by SIGTERM, by SIGINT or by the
-// end of ctx, and then calls Shutdown, which gets as long as limit. A second
-// signal ends the process at once. The limit has to be less than the time after
-// which the platform kills: terminationGracePeriodSeconds in Kubernetes.
+// Run blocks until SIGTERM, SIGINT or the end of ctx, and then calls Shutdown with the time
+// limit. A second signal ends the process immediately. The limit must be shorter than the time
+// after which the platform kills the process: terminationGracePeriodSeconds in Kubernetes.
 //
-// Run returns Shutdown's error, joined with the cause for which ctx ended, unless
-// that is [context.Canceled]. So a program whose server may fail runs it beside:
+// Run returns the error of Shutdown, joined with the cause of ctx, unless that is
+// [context.Canceled]. If the program has a server that may fail, run that in a goroutine:
 //
 //	ctx, cancel := context.WithCancelCause(context.Background())
 //	go func() { cancel(server.Serve()) }()
@@ -56,7 +66,7 @@ func (c *Client) Run(ctx context.Context, limit time.Duration) error {
 	told, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	<-told.Done()
-	stop() // from here on a signal does what it does without us
+	stop() // from here on, a signal has its default effect
 	var cause error
 	if ctx.Err() != nil {
 		if cause = context.Cause(ctx); errors.Is(cause, context.Canceled) {
@@ -69,17 +79,15 @@ func (c *Client) Run(ctx context.Context, limit time.Duration) error {
 	return errors.Join(cause, c.Shutdown(down))
 }
 
-// Shutdown stops everything in order: jobs, messages, RPC, then the agent report
-// says goodbye, subscribers end, and connections close. It waits for each part,
-// goes on after an error, a panic or a part that takes too long, and returns all
-// errors joined.
+// Shutdown stops all parts of the process in order: jobs, messages, RPC, the final agent report,
+// subscriptions, connections. It waits for each part and continues after an error, a panic or a
+// part that takes too long. It returns all errors joined.
 //
-// If ctx has a deadline, no part can use up the time of those after it: 5 s are
-// kept for each of them, or half of what is left if that is less. What a part
-// leaves over is the next one's. A part that does not return when its time is
-// over is left behind, running.
+// If ctx has a deadline, Shutdown reserves time for the parts that follow: 5 s for each, or half
+// of the remaining time if that is less. Unused time passes to the next part. If a part does not
+// return in time, Shutdown continues while the part still runs.
 //
-// Later calls wait for the first and return what it returned.
+// Further calls wait for the first call and return its result.
 func (c *Client) Shutdown(ctx context.Context) error {
 	c.mu.Lock()
 	first := !c.closing
@@ -101,8 +109,9 @@ func (c *Client) Shutdown(ctx context.Context) error {
 func (c *Client) shutdown(ctx context.Context) error {
 	close(c.leaving)
 	poke(c.report)
-	errs := c.runHooks(ctx, StopRPC)
+	errs := c.runHooks(ctx, StopConnections)
 	c.awaitGoodbye(ctx)
+	c.noteGoodbye(ctx) // before the report is withdrawn
 	errs = append(errs, c.bounded(ctx, hook{name: "rules", stop: c.end}, c.hooksLeft()+1))
 	if c.cfg.reporter != nil {
 		errs = append(errs, c.bounded(ctx, hook{name: "report", stop: c.cfg.reporter.Close}, c.hooksLeft()))
@@ -110,7 +119,7 @@ func (c *Client) shutdown(ctx context.Context) error {
 	return errors.Join(append(errs, c.runHooks(ctx, StopClients)...)...)
 }
 
-// end ends the client's own goroutines.
+// end stops the client's own goroutines.
 func (c *Client) end(context.Context) error {
 	c.cancel()
 	c.wg.Wait()
@@ -121,11 +130,11 @@ func (c *Client) end(context.Context) error {
 	return nil
 }
 
-// goodbyeLimit bounds how long Shutdown waits for the report that says goodbye.
+// goodbyeLimit is how long Shutdown waits until the final report has been sent.
 const goodbyeLimit = time.Second
 
-// awaitGoodbye waits until the last report was sent, so that control does not
-// take the process for lost.
+// awaitGoodbye blocks until the final report has been sent, so that control does not consider the
+// process lost.
 func (c *Client) awaitGoodbye(ctx context.Context) {
 	if c.cfg.reporter == nil || c.Rules().Origin() == NotLoaded {
 		return
@@ -139,7 +148,7 @@ func (c *Client) awaitGoodbye(ctx context.Context) {
 	}
 }
 
-// runHooks runs what was registered, in order, up to the phase.
+// runHooks runs the registered hooks in order, up to and including the phase.
 func (c *Client) runHooks(ctx context.Context, last Phase) (errs []error) {
 	for {
 		next, later, ok := c.nextHook(last)
@@ -150,13 +159,13 @@ func (c *Client) runHooks(ctx context.Context, last Phase) (errs []error) {
 	}
 }
 
-// nextHook takes out what is to be run next, and says how many come after it.
+// nextHook removes and returns the next hook to run, and returns how many hooks remain.
 func (c *Client) nextHook(last Phase) (next hook, later int, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	at := -1
 	for i, h := range c.hooks {
-		if h.phase <= last && (at < 0 || h.phase <= c.hooks[at].phase) {
+		if h.phase.order() <= last.order() && (at < 0 || h.phase.order() <= c.hooks[at].phase.order()) {
 			at = i
 		}
 	}
@@ -175,20 +184,20 @@ func (c *Client) hooksLeft() int {
 }
 
 const (
-	// reserve is what a part leaves for each that comes later, or less.
+	// reserve is the maximum time that a part leaves for each part after it.
 	reserve = 5 * time.Second
 
-	// patience is how much longer a part is waited for when its time is over, so
-	// that it can say itself what it did not finish.
+	// patience is how long Shutdown waits for a part after its deadline, so that the part can
+	// return an error that lists its unfinished work.
 	patience = 200 * time.Millisecond
 )
 
-// allotted is how much of the time left a part may use if others come later.
+// allotted returns how much of the remaining time a part may use if further parts follow.
 func allotted(left time.Duration, later int) time.Duration {
 	return left - max(0, min(left/2, time.Duration(later)*reserve))
 }
 
-// bounded runs one part of the shutdown for as long as it may take.
+// bounded runs one part of the shutdown within its time limit.
 func (c *Client) bounded(ctx context.Context, h hook, later int) error {
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
@@ -212,7 +221,7 @@ func (c *Client) bounded(ctx context.Context, h hook, later int) error {
 	}
 }
 
-// guarded runs one part and names it in its error.
+// guarded runs one part, recovers a panic, and adds the part's name to the error.
 func (c *Client) guarded(ctx context.Context, h hook) (err error) {
 	defer func() {
 		if p := recover(); p != nil {

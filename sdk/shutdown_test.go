@@ -15,18 +15,18 @@ import (
 	"time"
 )
 
-// stopping notes when which part was told to stop, and how long it might take.
+// stopping records the order in which parts are stopped, and their deadlines.
 type stopping struct {
 	c     *Client
 	began time.Time
 	mu    sync.Mutex
 	order []string
-	gave  map[string]time.Duration // from the beginning to the part's deadline
+	gave  map[string]time.Duration // from the start of the shutdown to the part's deadline
 }
 
 func newStopping(t *testing.T, opts ...Option) *stopping {
 	t.Helper()
-	w := newWorld(t, channel())
+	w := newTestClient(t, channel())
 	s := &stopping{c: w.start(opts...), gave: map[string]time.Duration{}}
 	synctest.Wait()
 	return s
@@ -60,7 +60,7 @@ func obeys(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// hangs ignores its context, until the test ends.
+// hangs returns a hook that ignores its context and blocks until the test ends.
 func hangs(t *testing.T) func(context.Context) error {
 	t.Helper()
 	end := make(chan struct{})
@@ -68,8 +68,8 @@ func hangs(t *testing.T) func(context.Context) error {
 	return func(context.Context) error { <-end; return nil }
 }
 
-// A part that never returns, one that panics and one that uses its whole time up:
-// each later one is still run, and has time left.
+// One part never returns, one panics, and one uses all of its time. Each later part is still
+// stopped and has time left.
 func TestShutdownGoesOnWhateverAPartDoes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStopping(t)
@@ -87,7 +87,7 @@ func TestShutdownGoesOnWhateverAPartDoes(t *testing.T) {
 				t.Errorf("error %v lacks %q", err, want)
 			}
 		}
-		if got, want := s.gave["jobs"], 40*time.Second; got != want { // 5 s are kept for each of the four after it
+		if got, want := s.gave["jobs"], 40*time.Second; got != want { // 5 s are reserved for each of the four parts after it
 			t.Errorf("jobs had %v, want %v", got, want)
 		}
 		if s.gave["calls"] <= s.gave["registry"] || s.gave["nacos"] != time.Minute || took > time.Minute {
@@ -115,7 +115,7 @@ func TestShutdownTimeIsShared(t *testing.T) {
 	}
 }
 
-// Even when there is no time at all, every part is told.
+// Shutdown stops every part, even if no time is left.
 func TestShutdownWithoutTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStopping(t)
@@ -135,7 +135,7 @@ func TestShutdownWithoutTime(t *testing.T) {
 	})
 }
 
-// What comes too late to be stopped in its turn is stopped all the same.
+// Shutdown also runs hooks that are registered for a phase that is already over.
 func TestShutdownStopsWhatIsAddedMeanwhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStopping(t)
@@ -153,7 +153,8 @@ func TestShutdownStopsWhatIsAddedMeanwhile(t *testing.T) {
 	})
 }
 
-// A second Shutdown does not return before the first: main would end the process.
+// A second Shutdown does not return before the first. Otherwise main could return and end the
+// process.
 func TestShutdownTwiceAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStopping(t)
@@ -173,7 +174,7 @@ func TestShutdownTwiceAtOnce(t *testing.T) {
 	})
 }
 
-// A subscriber that never returns does not keep connections from being closed.
+// A subscriber that never returns does not prevent connections from being closed.
 func TestShutdownLeavesAHangingSubscriberBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStopping(t)
@@ -214,8 +215,8 @@ func TestRunReturnsWhyItsContextEnded(t *testing.T) {
 	}
 }
 
-// running returns a client that follows rules, in real time: signals do not come
-// into a bubble.
+// running returns a client that follows rules in real time. Signals do not reach a synctest
+// bubble.
 func running(t *testing.T) *Client {
 	t.Helper()
 	source, err := NewMemorySource(channel())
@@ -231,7 +232,7 @@ func running(t *testing.T) *Client {
 
 func TestRunStopsAtASignal(t *testing.T) {
 	c := running(t)
-	// Before and after Run, the signal must not end the test: one may be on its way.
+	// A signal that arrives before or after Run must not end the test.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGTERM)
 	done := make(chan error, 1)
 	go func() { done <- c.Run(context.Background(), time.Minute) }()

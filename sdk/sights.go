@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// maxSightings is how many instances of one service a report names.
+// maxSightings is the maximum number of instances of one service in a report.
 const maxSightings = 4
 
-// observe asks the parts what they see and keeps what is about services that a
-// channel names, in a fixed order.
+// observe collects the observations of all parts and keeps those about services of channels, in a
+// fixed order.
 func (c *Client) observe(parts []namedPart, rules *Rules) Sights {
 	var seen Sights
 	for _, p := range parts {
@@ -25,7 +25,7 @@ func (c *Client) observe(parts []namedPart, rules *Rules) Sights {
 	return seen.relevant(rules)
 }
 
-// relevant sorts sights out by the channels.
+// relevant returns only the observations about services that a channel names.
 func (s Sights) relevant(rules *Rules) Sights {
 	if len(s.Uncoloured) == 0 && len(s.Shared) == 0 {
 		return Sights{}
@@ -57,13 +57,13 @@ func (s Sights) relevant(rules *Rules) Sights {
 	return kept
 }
 
-// tells reports whether s says something of a service that was does not: which
-// instances of it are seen changes too often to be told each time.
+// tells reports whether s contains a change that is worth a report: other services, not only
+// other instances. The instances change too often to report each change.
 func (s Sights) tells(was Sights) bool {
 	return !slices.Equal(s.Shared, was.Shared) || !slices.Equal(s.uncoloured(), was.uncoloured())
 }
 
-// uncoloured returns the services of which instances without a colour are seen.
+// uncoloured returns the services that have visible instances without a colour.
 func (s Sights) uncoloured() []string {
 	var services []string
 	for _, x := range s.Uncoloured {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// seeingPart sees what it is told to.
+// seeingPart is a part that returns the observations set by the test.
 type seeingPart struct {
 	mu     sync.Mutex
 	sights Sights
@@ -29,10 +29,10 @@ func (p *seeingPart) see(c *Client, s Sights) {
 	c.Recheck()
 }
 
-// TestSightsAreReported: a report names what is about services that channels
-// name, once each, and is sent again only if that concerns other services.
+// TestSightsAreReported: a report contains observations about services of channels, without
+// duplicates. Only an observation about another service causes a new report.
 func TestSightsAreReported(t *testing.T) {
-	reporting(t, time.Second, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	reporting(t, time.Second, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		p := &seeingPart{}
 		w.client.AddPart("eyes", p)
 		time.Sleep(3 * time.Second)

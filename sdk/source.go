@@ -9,19 +9,18 @@ import (
 	"time"
 )
 
-// Source is where rule documents are read from. Its methods may be called
-// concurrently.
+// Source provides the rule documents. Its methods may be called concurrently.
 type Source interface {
-	// Load returns a document as it is now; "" if there is none. An error
-	// means that the source could not answer.
+	// Load returns the current content of a document; "" if it does not exist. An error means
+	// that the source could not answer.
 	Load(ctx context.Context, dataID string) (string, error)
-	// Watch calls changed with the document's content each time it may have
-	// changed, until stop is called. The calls may come late, doubled or out of
-	// order, from any goroutine. changed does not block. A deleted document is "".
+	// Watch calls changed with the document's content whenever it may have changed, until stop is
+	// called. The calls may come late, twice or out of order, from any goroutine. changed does
+	// not block. The content of a deleted document is "".
 	Watch(dataID string, changed func(content string)) (stop func(), err error)
 }
 
-// MemorySource is a [Source] for tests: documents in a map.
+// MemorySource is a [Source] for tests that keeps documents in a map.
 type MemorySource struct {
 	mu       sync.Mutex
 	docs     map[string]string
@@ -30,8 +29,7 @@ type MemorySource struct {
 	err      error
 }
 
-// NewMemorySource returns a source that holds the given channels, and an index
-// that names them.
+// NewMemorySource returns a source that holds the given channels and an index that names them.
 func NewMemorySource(channels ...*Channel) (*MemorySource, error) {
 	s := &MemorySource{docs: map[string]string{}, watchers: map[string]map[int]func(string){}}
 	index := &Index{APIVersion: APIVersion, Revision: 1, Channels: map[string]int64{}}
@@ -51,7 +49,7 @@ func NewMemorySource(channels ...*Channel) (*MemorySource, error) {
 	return s, nil
 }
 
-// Put writes a document and tells its watchers; "" deletes it.
+// Put writes a document and notifies its watchers; "" deletes it.
 func (s *MemorySource) Put(dataID, content string) {
 	s.mu.Lock()
 	s.docs[dataID] = content
@@ -96,11 +94,11 @@ func (s *MemorySource) Watch(dataID string, changed func(string)) (func(), error
 	}, nil
 }
 
-// FileSource is a [Source] for laptops: each document is the file <dir>/<dataID>.yaml,
-// looked at once a second.
+// FileSource is a [Source] for local development: each document is the file <dir>/<dataID>.yaml.
+// Watched files are polled once a second.
 type FileSource struct{ dir string }
 
-// NewFileSource returns a source over a directory that exists.
+// NewFileSource returns a source for an existing directory.
 func NewFileSource(dir string) (*FileSource, error) {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -125,7 +123,7 @@ func (s *FileSource) Load(_ context.Context, dataID string) (string, error) {
 func (s *FileSource) Watch(dataID string, changed func(string)) (func(), error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
-	last, _ := s.Load(ctx, dataID) // before Watch returns: no change falls in between
+	last, _ := s.Load(ctx, dataID) // before Watch returns, so that no change is missed
 	go func() {
 		defer close(done)
 		tick := time.NewTicker(time.Second)

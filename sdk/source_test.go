@@ -60,7 +60,7 @@ func TestFileSource(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w := &world{t: t, client: c}
+		w := &testClient{t: t, client: c}
 		defer w.stop()
 		w.following(1)
 		write(ChannelDataID("shop"), document(t, channel(revision(2))))
@@ -78,7 +78,7 @@ func TestFileSource(t *testing.T) {
 	})
 }
 
-// TestFileSourceSeesEachChange: a change right after Watch is not missed.
+// TestFileSourceSeesEachChange: the source detects a change immediately after Watch.
 func TestFileSourceSeesEachChange(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

@@ -18,17 +18,16 @@ var (
 	errUnlisted  = errors.New("active, but not in the index")
 )
 
-// ruleState judges documents as they arrive and keeps the good ones. It is a
-// value machine without I/O or clock, owned by the client's goroutine. What it
-// ends up with does not depend on the order in which documents arrive, except
-// that a revision is never gone back on.
+// ruleState checks documents as they arrive and keeps the last good version of each. It does no
+// I/O, reads no clock, and is owned by the client's run loop. The final state does not depend on
+// the order in which documents arrive, except that a revision never decreases.
 type ruleState struct {
 	index     heldIndex
-	indexRead bool // the source has answered, if only with "there is none"
+	indexRead bool // the source has answered, even if there is no index
 	channels  map[string]*heldChannel
-	lists     map[string]*heldList // that the channels name
-	fallback  *lastGood            // used for a document that is broken at its first read
-	version   int                  // grows with each change
+	lists     map[string]*heldList // lists that the rules refer to
+	fallback  *lastGood            // replaces a document that is invalid when it is read first
+	version   int                  // increases with each change
 }
 
 type heldIndex struct {
@@ -42,15 +41,15 @@ type heldChannel struct {
 	text    string
 	hash    string
 	problem error
-	tried   int64 // the index's revision of the channel when its document was loaded last
-	stale   bool  // good comes from the last-good file and was not read in this life
+	tried   int64 // revision of the channel in the index when its document was last loaded
+	stale   bool  // good comes from the last-good file; the source has not confirmed it in this process
 }
 
 func newRuleState(fallback *lastGood) *ruleState {
 	return &ruleState{channels: map[string]*heldChannel{}, lists: map[string]*heldList{}, fallback: fallback}
 }
 
-// setIndex judges the index document.
+// setIndex checks the index document and keeps it if it is valid.
 func (s *ruleState) setIndex(text string) {
 	s.indexRead = true
 	h := &s.index
@@ -73,7 +72,7 @@ func (s *ruleState) setIndex(text string) {
 	s.forgetUnlisted()
 }
 
-// blame notes a problem; the version grows only if it is another one.
+// blame records a problem. The version increases only if the problem is a different one.
 func (s *ruleState) blame(problem *error, err error) {
 	if *problem == nil || (*problem).Error() != err.Error() {
 		s.version++
@@ -92,7 +91,7 @@ func judgeIndex(text string, h *heldIndex) (Index, error) {
 	if err != nil {
 		return Index{}, err
 	}
-	if h.text != "" && text != h.text { // the same text: back to what is followed
+	if h.text != "" && text != h.text { // the same text means a return to the followed document
 		if err := judgeRevision(h.good.Revision, ix.Revision); err != nil {
 			return Index{}, err
 		}
@@ -110,7 +109,7 @@ func judgeRevision(have, got int64) error {
 	return nil
 }
 
-// setChannel judges a channel's document.
+// setChannel checks a channel's document and keeps it if it is valid.
 func (s *ruleState) setChannel(name, text string) {
 	h := s.channels[name]
 	if h == nil {
@@ -144,7 +143,7 @@ func judgeChannel(name, text string, h *heldChannel) (*Channel, error) {
 		return nil, fmt.Errorf("%w; keeping revision %d", ErrGone, h.good.Revision)
 	}
 	if h.good != nil && text == h.text {
-		return h.good, nil // back to what is followed
+		return h.good, nil // return to the followed document
 	}
 	ch, err := ParseChannel(text)
 	if err != nil {
@@ -161,8 +160,8 @@ func judgeChannel(name, text string, h *heldChannel) (*Channel, error) {
 	return ch, nil
 }
 
-// forgetUnlisted drops channels that the index does not name any more, unless a
-// release runs in them: then they are kept, and rules tells the problem.
+// forgetUnlisted drops channels that the index no longer names. It keeps active channels, and
+// rules reports the problem.
 func (s *ruleState) forgetUnlisted() {
 	for name, h := range s.channels {
 		if !s.listed(name) && (h.good == nil || !h.good.IsActive()) {
@@ -177,10 +176,11 @@ func (s *ruleState) listed(name string) bool {
 	return ok
 }
 
-// known reports whether the channel is listed or held; nothing else is followed.
+// known reports whether the channel is in the index or in the state. The client ignores documents
+// of all other channels.
 func (s *ruleState) known(name string) bool { return s.channels[name] != nil || s.listed(name) }
 
-// follows reports whether the document is the index, or that of a known channel or list.
+// follows reports whether the document is the index or belongs to a known channel or list.
 func (s *ruleState) follows(dataID string) bool {
 	if name, ok := strings.CutPrefix(dataID, ListPrefix); ok {
 		return s.lists[name] != nil
@@ -188,10 +188,10 @@ func (s *ruleState) follows(dataID string) bool {
 	return dataID == IndexDataID || s.known(strings.TrimPrefix(dataID, ChannelPrefix))
 }
 
-// behind lists the channels to load: those that were not loaded since the index
-// named their revision and, at a poll, all that are still not as it says or that
-// have a problem. So are those that only the last-good file knows: their documents tell
-// whether they are over, for the index may be damaged.
+// behind returns the channels to load. These are the channels that were not loaded since the
+// index named their revision. On a poll they also include all channels that still differ from the
+// index or have a problem, and those that only the last-good file knows: the index may be
+// damaged, so only their documents show whether the release is over.
 func (s *ruleState) behind(poll bool) []string {
 	var names []string
 	for name, rev := range s.index.good.Channels {
@@ -214,8 +214,8 @@ func (s *ruleState) behind(poll bool) []string {
 	return names
 }
 
-// setLoaded judges a channel's document as it was loaded, not pushed. What only the
-// last-good file knows is over if there is no document either.
+// setLoaded checks a channel's document that was loaded, not pushed. A channel that only the
+// last-good file knows is removed if its document does not exist.
 func (s *ruleState) setLoaded(name, text string) {
 	s.setChannel(name, text)
 	if text == "" && s.channels[name].stale && !s.listed(name) {
@@ -226,7 +226,7 @@ func (s *ruleState) setLoaded(name, text string) {
 	s.channels[name].tried = s.index.good.Channels[name]
 }
 
-// rules compiles what is good into a snapshot.
+// rules builds a snapshot from the good documents.
 func (s *ruleState) rules(origin Origin) *Rules {
 	var problems []Problem
 	if s.index.problem != nil {
@@ -248,7 +248,7 @@ func (s *ruleState) rules(origin Origin) *Rules {
 	return s.withLists(NewRules(origin, s.index.good, channels, problems...))
 }
 
-// file returns what the last-good file should hold.
+// file returns the content for the last-good file.
 func (s *ruleState) file() *lastGood {
 	f := &lastGood{Index: s.index.text, Channels: map[string]string{}}
 	for name, h := range s.channels {
@@ -259,8 +259,8 @@ func (s *ruleState) file() *lastGood {
 	return f
 }
 
-// load takes from the last-good file what was not read in this life. If the index was,
-// channels that it does not name are over.
+// load adds the documents of the last-good file that this process has not read from the source.
+// If the process has read the index, load ignores channels that the index does not name.
 func (s *ruleState) load(f *lastGood) error {
 	ix, err := ParseIndex(f.Index)
 	if f.Index != "" && err != nil {
@@ -282,7 +282,7 @@ func (s *ruleState) load(f *lastGood) error {
 	return nil
 }
 
-// hashDocument is a short fingerprint of a document's text.
+// hashDocument returns a short fingerprint of a document's text.
 func hashDocument(text string) string {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(text))

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestOneServiceTwoChannels: who wins depends on the documents, never on the
-// order in which they arrive.
+// TestOneServiceTwoChannels: the owner of the service depends on the documents, not on the order
+// in which they arrive.
 func TestOneServiceTwoChannels(t *testing.T) {
 	docs := map[string]string{
 		"a": document(t, channel(named("a", "order", "mail"))),
@@ -38,8 +38,8 @@ func TestOneServiceTwoChannels(t *testing.T) {
 				s.setChannel(step, docs[step])
 			}
 		}
-		// A channel that came before the index and is not active is forgotten with
-		// it only if it is not listed; all are listed here.
+		// An inactive channel that arrived before the index is dropped only if the index does not
+		// list it. Here the index lists all channels.
 		want := "a"
 		if owner == "b" || owner == "d" {
 			want = owner
@@ -61,8 +61,8 @@ func TestOneServiceTwoChannels(t *testing.T) {
 	})
 }
 
-// TestRevisionsOnlyGrow: whatever arrives in whatever order, the revision
-// followed never goes back and the newest good document is followed in the end.
+// TestRevisionsOnlyGrow: for any order of documents, the followed revision never decreases, and
+// the client ends with the newest valid document.
 func TestRevisionsOnlyGrow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newRuleState(nil)
@@ -106,7 +106,7 @@ func TestThousandChannels(t *testing.T) {
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
-	w := newWorld(t, channels...)
+	w := newTestClient(t, channels...)
 	c := w.start()
 	defer w.stop()
 	start := time.Now()
@@ -125,7 +125,7 @@ func TestThousandChannels(t *testing.T) {
 	if len(trail) != n/2 {
 		t.Errorf("the root decided %d channels, want %d", len(trail), n/2)
 	}
-	least := math.Inf(1) // what runs beside, such as the measuring of load, can only add to it
+	least := math.Inf(1) // other goroutines, such as the load measurement, can only add allocations
 	for range 5 {
 		least = min(least, testing.AllocsPerRun(10, func() { trail = c.Rules().DecideRoot(Caller{}, Request{Seed: 1}, trail[:0]) }))
 	}

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// subscription delivers snapshots to one subscriber: the newest wins.
+// subscription delivers snapshots to one subscriber. The subscriber gets only the newest one.
 type subscription struct {
 	mu     sync.Mutex
 	newest *Rules
@@ -14,10 +14,10 @@ type subscription struct {
 	done   chan struct{}
 }
 
-// Subscribe calls f with the present snapshot and with each later one. The calls
-// to one f come one at a time and in order; a slow f skips snapshots and gets
-// the newest, a panicking one is logged and called again next time. cancel ends
-// the calls and waits for one that runs; it must not be called from within f.
+// Subscribe calls f with the current snapshot and with each later one. It makes the calls one at
+// a time and in order. If f is slow, it misses snapshots in between but always gets the newest.
+// If f panics, the client logs the panic and calls f again for the next snapshot. cancel stops
+// the calls and blocks until a running call has returned; do not call cancel from f.
 func (c *Client) Subscribe(f func(*Rules)) (cancel func()) {
 	s := &subscription{
 		newest: c.Rules(), signal: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
@@ -48,7 +48,7 @@ func (c *Client) Subscribe(f func(*Rules)) (cancel func()) {
 
 func (c *Client) deliver(s *subscription, f func(*Rules)) {
 	defer close(s.done)
-	var told *Rules // announced while subscribing, a snapshot comes twice
+	var told *Rules // a snapshot that is announced while Subscribe runs arrives twice
 	for {
 		select {
 		case <-s.stop:
@@ -65,7 +65,7 @@ func (c *Client) deliver(s *subscription, f func(*Rules)) {
 	}
 }
 
-// guard runs f and turns a panic into a log line and a count.
+// guard runs f; it logs and counts a panic.
 func (c *Client) guard(what string, f func()) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -76,7 +76,7 @@ func (c *Client) guard(what string, f func()) {
 	f()
 }
 
-// announce hands a new snapshot to all subscribers.
+// announce delivers a new snapshot to all subscribers.
 func (c *Client) announce(r *Rules) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// revisions records the revisions of shop that a subscriber is told of.
+// revisions records the revisions of shop that a subscriber receives.
 type revisions struct {
 	mu   sync.Mutex
 	seen []int64
@@ -37,10 +37,10 @@ func (r *revisions) check(t *testing.T, who string, last int64) {
 	}
 }
 
-// TestHundredPublishes: revisions grow and the last is always seen; a slow and a
-// panicking subscriber harm nobody.
+// TestHundredPublishes: the revisions increase, and the last one always arrives. Slow and
+// panicking subscribers do not affect others.
 func TestHundredPublishes(t *testing.T) {
-	follow(t, func(t *testing.T, w *world) {
+	follow(t, func(t *testing.T, w *testClient) {
 		var fast, slow, panicking revisions
 		w.client.Subscribe(fast.add)
 		w.client.Subscribe(func(r *Rules) { slow.add(r); time.Sleep(300 * time.Millisecond) })
@@ -68,9 +68,9 @@ func TestHundredPublishes(t *testing.T) {
 	})
 }
 
-// TestPublishBurst is the same without a pause between the publishes.
+// TestPublishBurst does the same without a pause between the publishes.
 func TestPublishBurst(t *testing.T) {
-	follow(t, func(t *testing.T, w *world) {
+	follow(t, func(t *testing.T, w *testClient) {
 		var all revisions
 		w.client.Subscribe(all.add)
 		var wg sync.WaitGroup
@@ -85,12 +85,12 @@ func TestPublishBurst(t *testing.T) {
 }
 
 func TestSubscribeTellsThePresentFirst(t *testing.T) {
-	follow(t, func(t *testing.T, w *world) {
+	follow(t, func(t *testing.T, w *testClient) {
 		var got revisions
 		w.client.Subscribe(got.add)
 		synctest.Wait()
 		got.check(t, "subscriber", 5)
-		w.client.announce(w.client.Rules()) // as when it subscribes just before this
+		w.client.announce(w.client.Rules()) // as if it had subscribed just before this
 		synctest.Wait()
 		if len(got.seen) != 1 {
 			t.Errorf("told %d times, want once", len(got.seen))
@@ -99,7 +99,7 @@ func TestSubscribeTellsThePresentFirst(t *testing.T) {
 }
 
 func TestSubscribeCancel(t *testing.T) {
-	follow(t, func(t *testing.T, w *world) {
+	follow(t, func(t *testing.T, w *testClient) {
 		var running, calls atomic.Int64
 		cancel := w.client.Subscribe(func(*Rules) {
 			calls.Add(1)
@@ -122,7 +122,7 @@ func TestSubscribeCancel(t *testing.T) {
 }
 
 func TestSubscribeConcurrentSafe(t *testing.T) {
-	w := newWorld(t, channel())
+	w := newTestClient(t, channel())
 	c := w.start()
 	var wg sync.WaitGroup
 	for i := range 8 {
@@ -149,7 +149,7 @@ func TestSubscribeConcurrentSafe(t *testing.T) {
 
 func TestShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		var mu sync.Mutex
 		var order []string
 		note := func(what string) {
@@ -192,14 +192,14 @@ func TestShutdown(t *testing.T) {
 		c.Recheck()
 		c.Refresh("shop", 2)
 		c.Subscribe(func(*Rules) { t.Error("a subscriber was called after Shutdown") })()
-		w.following(1) // the last snapshot stays readable
+		w.following(1) // the last snapshot remains readable
 	})
 }
 
-// TestShutdownWhileTheSourceHangs: a load that waits is cut off.
+// TestShutdownWhileTheSourceHangs: Shutdown cancels a load that hangs.
 func TestShutdownWhileTheSourceHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, channel())
+		w := newTestClient(t, channel())
 		c, err := NewClient(blueOrder, hanging{w.source}, WithLastGoodFile(""))
 		if err != nil {
 			t.Fatal(err)

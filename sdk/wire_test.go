@@ -6,13 +6,13 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"github.com/bluegreen-go/bluegreen/internal/wiretest"
+	"github.com/bluegreen-go/bluegreen/internal/test/wiretest"
 )
 
 const corpus = "../tracing/testdata/wire/"
 
-// Rule documents of version 1 mean what they meant, and today's documents say all
-// that they said. What a later version adds is ignored, unless requires names it.
+// Rule documents of version 1 keep their meaning, and current documents still contain all of
+// their fields. Readers ignore additions of later versions, unless requires names them.
 func TestWireDocuments(t *testing.T) {
 	type document interface{ Document() (string, error) }
 	for kind, parse := range map[string]func(string) (document, error){
@@ -51,7 +51,7 @@ func TestWireDocuments(t *testing.T) {
 	}
 }
 
-// A process that cannot follow a later version's document keeps what it had.
+// A process that cannot follow the document of a later version keeps the previous rules.
 func TestWireLaterDocumentKeepsTheLastGood(t *testing.T) {
 	s := newRuleState(nil)
 	s.setIndex(document(t, indexOf(1, map[string]int64{"checkout": 1})))
@@ -72,7 +72,7 @@ func TestWireLaterDocumentKeepsTheLastGood(t *testing.T) {
 	}
 }
 
-// tree is a document as plain values, as a reader of any version has it.
+// tree returns a document as plain values, as a reader of any version sees it.
 func tree(t *testing.T, text string) any {
 	t.Helper()
 	var v map[string]any

@@ -2,56 +2,54 @@ package sdk
 
 import "slices"
 
-// Kinds of [Work]: the names under which their parts are added.
+// Kinds of [Work]. Each is also the name under which the part is added.
 const (
 	KindMQ  = "mq"
 	KindJob = "job"
 )
 
-// Worker is a [Part] that starts work which no request brings: a consumer of
-// messages, a scheduler of jobs. Such a part is added under its kind, [KindMQ] or
-// [KindJob], which declares that the process has work of this kind: control then
-// certifies nothing without an answer about it.
+// Worker is a [Part] that starts work without a request: a message consumer or a job scheduler.
+// Add it under its kind, [KindMQ] or [KindJob]. This declares that the process has work of this
+// kind, and control then issues no certificate without a report about it.
 type Worker interface {
 	Part
-	// Work returns one entry for each thing that the process may run in a channel
-	// that it belongs to: one for each base group, one for each job. None means
-	// that there is nothing to run. It may be called by several goroutines, must
-	// not block, and must not call the Client.
+	// Work returns one entry for each base group and for each job that the process may run in a
+	// channel of its own service. No entries mean that there is nothing to run. It may be called
+	// by several goroutines, must not block, and must not call the Client.
 	//
-	// The part calls [Client.Recheck] when what it says of Drained changes, when
-	// the last running item ends, and when one starts although it is drained.
+	// The part must call [Client.Recheck] when Drained changes, when the last running item ends,
+	// and when an item starts although Drained is set.
 	Work(ch *Channel) []Work
 }
 
-// Work is what a part says of one thing that it runs.
+// Work is the state of one consumer group or job in this process.
 type Work struct {
 	Kind string // set by the Client
-	Name string // base group, or job
-	// Drained says that the part follows rules by which this process starts
-	// nothing of it any more: its groups are left, its gate is closed.
+	Name string // base group or job
+	// Drained reports that the process follows rules that let it start no more of this work: it
+	// has left the consumer groups, or its job gate is closed.
 	Drained bool
-	// Running counts messages in handlers, and job items that run.
+	// Running is the number of messages in handlers, or of running job shards.
 	Running int64
-	// Pending counts what was taken and not begun, and what is done and not
-	// confirmed: a queue in memory, an offset that is not committed, a claim that is
-	// still held.
+	// Pending is the number of items that were received but not started, and of items that are
+	// finished but not confirmed: messages in memory, offsets that are not committed, claims that
+	// are not released.
 	Pending int64
-	// Starts counts what was begun in the life of the process. It is read before
-	// Running, and Running grows before Starts does: who sees nothing running and no
-	// further start has missed nothing.
+	// Starts is the number of items started in the life of the process. Read it before Running,
+	// and increase it after Running. Then a reader that sees no running items and no new starts
+	// has missed nothing.
 	Starts int64
-	// Revision is that of the channel's rules which all of this follows.
+	// Revision is the revision of the channel's rules that this state follows.
 	Revision int64
-	// State is a word of the part's own for all of this, for people; "" if it has none.
+	// State is a short description by the part, for display; "" if there is none.
 	State string
 }
 
-// Quiet reports whether nothing runs or waits here, and nothing will start.
+// Quiet reports whether nothing runs or is pending, and nothing will start.
 func (w Work) Quiet() bool { return w.Drained && w.Running == 0 && w.Pending == 0 }
 
-// works asks the parts that are workers. A declared kind that has nothing to run
-// is named all the same, so that it differs from one that does not answer.
+// works returns the work of all parts that are workers. A worker that has nothing to run still
+// gets an entry, so that it differs from one that does not answer.
 func (c *Client) works(parts []namedPart, ch *Channel) (all []Work) {
 	if ch == nil || !ch.IsActive() || !ch.Has(c.id.Service) {
 		return nil
@@ -75,8 +73,8 @@ func (c *Client) works(parts []namedPart, ch *Channel) (all []Work) {
 	return all
 }
 
-// workEdge reports whether a closing colour's own work went quiet since, or has
-// started again.
+// workEdge reports whether the process's own work has become quiet or has started again since the
+// last report, while the process's colour is closing.
 func workEdge(ch *Channel, own Color, was, is []Work) bool {
 	if ch == nil || own == Neutral || !ch.Closing(own) {
 		return false
@@ -86,7 +84,7 @@ func workEdge(ch *Channel, own Color, was, is []Work) bool {
 	return before != now || before && starts != more
 }
 
-// tally says whether all is quiet, and how much was started.
+// tally reports whether all work is quiet, and returns the total number of starts.
 func tally(works []Work) (quiet bool, starts int64) {
 	for _, w := range works {
 		starts += w.Starts

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// scheduler is a worker whose work is set by the test.
+// scheduler is a worker that returns the work set by the test.
 type scheduler struct {
 	mu   sync.Mutex
 	work []Work
@@ -29,11 +29,11 @@ func (s *scheduler) set(c *Client, work ...Work) {
 	synctest.Wait()
 }
 
-// What a worker says is in the report of an active channel of the process's own, and
-// is told when it goes quiet, or starts, in a colour that closes; otherwise it is no
-// reason for a report.
+// A report contains the work of a process for the active channel of its own service. If the
+// colour is closing, a report is sent when the work becomes quiet or starts again. Otherwise a
+// change of the work causes no report.
 func TestWorkIsReported(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *world, r *counting, _ *blindPart) {
+	reporting(t, 0, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		own := w.client.Identity().Color
 		if own == Neutral {
 			t.Fatal("the test needs a process with a colour")
@@ -49,7 +49,7 @@ func TestWorkIsReported(t *testing.T) {
 		s.set(w.client, Work{Name: "nightly", Running: 1, Starts: 1, Revision: 5})
 		s.set(w.client, Work{Name: "nightly", Running: 2, Starts: 2, Revision: 5})
 		time.Sleep(time.Second)
-		w.reports(r, before, 0) // the colour has a share: nobody waits for this
+		w.reports(r, before, 0) // the colour has a share: control does not wait for this
 
 		w.put(channel(revision(6), func(c *Channel) { c.Share = Both(1).With(own, 0) }))
 		time.Sleep(time.Second)
@@ -63,15 +63,15 @@ func TestWorkIsReported(t *testing.T) {
 		w.reports(r, before, 0) // it still runs
 		s.set(w.client, Work{Name: "nightly", Drained: true, Starts: 2, Revision: 6})
 		time.Sleep(time.Second)
-		w.reports(r, before, 1) // it is over
+		w.reports(r, before, 1) // it has ended
 		s.set(w.client, Work{Name: "nightly", Drained: true, Starts: 3, Revision: 6})
 		time.Sleep(time.Second)
-		w.reports(r, before, 2) // a start that should not be
+		w.reports(r, before, 2) // an unexpected start
 		for range 5 {
 			s.set(w.client, Work{Name: "nightly", Drained: true, Running: 1, Starts: 4, Revision: 6})
 			s.set(w.client, Work{Name: "nightly", Drained: true, Starts: 4, Revision: 6})
 		}
 		time.Sleep(time.Second)
-		w.reports(r, before, 2) // told twice in this revision: that is enough
+		w.reports(r, before, 2) // the limit of two reports per revision is reached
 	})
 }

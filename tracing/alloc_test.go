@@ -10,10 +10,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// The tests in this file hold the budgets of the request path, in allocations.
+// The tests in this file check the maximum number of allocations on the request path.
 func wantAllocs(t *testing.T, what string, want float64, f func()) {
 	t.Helper()
-	f() // counters are made at first use
+	f() // counters are created on first use
 	if got := testing.AllocsPerRun(200, f); got > want {
 		t.Errorf("%s: %v allocations, want at most %v", what, got, want)
 	}
@@ -96,6 +96,15 @@ func TestAllocsWithActiveChannels(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The middleware needs no allocation to see the status of the response.
+func TestAllocsOfMiddleware(t *testing.T) {
+	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 50, "order"))
+	w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/", nil)
+	fails := tracer.Middleware()(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
+	// Two for the trail and its text, one for the request with the new context.
+	wantAllocs(t, "Middleware", 3, func() { fails.ServeHTTP(w, r) })
 }
 
 func BenchmarkStart(b *testing.B) {

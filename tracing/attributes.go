@@ -11,15 +11,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// RequestAttributes gives what an HTTP request has as its attributes, by these names:
+// RequestAttributes returns the attributes of an HTTP request. They have these names:
 //
-//	user-id        the first header of that name, in any case
+//	user-id        the first header with this name, in any case
 //	cookie:city    a cookie
-//	query:city     the first parameter of that name in the URL
+//	query:city     the first parameter with this name in the URL
 //	:path, :host, :method
-//	:ip            the address that the connection comes from, without its port
+//	:ip            the remote address of the connection, without its port
 //
-// Whoever sends the request chooses most of them.
+// The client controls most of these values, so do not trust them.
 func RequestAttributes(r *http.Request) sdk.Attributes {
 	return func(name string) (string, bool) {
 		source, of, ok := strings.Cut(name, ":")
@@ -61,9 +61,9 @@ func part(r *http.Request, name string) (string, bool) {
 	return "", false
 }
 
-// WithVerifiedToken adds the claims of the JSON Web Token in the header Authorization
-// as attributes: claim:tenant. The token is not verified here: use it only where
-// whatever is in front, such as a gateway, has done so and lets no other through.
+// WithVerifiedToken adds the claims of the JSON Web Token in the header Authorization as
+// attributes, for example claim:tenant. The middleware does not verify the token. Use this option
+// only behind a gateway that rejects requests without a valid token.
 func WithVerifiedToken() MiddlewareOption {
 	return middlewareOption(func(c *middlewareConfig) { c.claims = true })
 }
@@ -94,7 +94,7 @@ func withClaims(r *http.Request, others sdk.Attributes) sdk.Attributes {
 	}
 }
 
-// claimsOf reads the second part of a token; never nil.
+// claimsOf returns the claims in the payload of a token; never nil.
 func claimsOf(authorization string) map[string]any {
 	claims := map[string]any{}
 	scheme, token, _ := strings.Cut(authorization, " ")
@@ -107,7 +107,7 @@ func claimsOf(authorization string) map[string]any {
 		return claims
 	}
 	dec := json.NewDecoder(strings.NewReader(string(text)))
-	dec.UseNumber() // ids are longer than a float can tell
+	dec.UseNumber() // large numeric IDs do not fit into a float
 	if dec.Decode(&claims) != nil || claims == nil {
 		return map[string]any{}
 	}
@@ -116,14 +116,14 @@ func claimsOf(authorization string) map[string]any {
 
 type attributesKey struct{}
 
-// ContextWithAttributes returns a context for requests that begin below it and are
-// given no attributes of their own: the calls of a program that is itself the root,
-// or requests from callers without the SDK.
+// ContextWithAttributes returns a context with default attributes. They apply to requests that
+// begin with this context and have no attributes of their own: calls of a program that is itself
+// the root, or requests from callers without the SDK.
 func ContextWithAttributes(ctx context.Context, a sdk.Attributes) context.Context {
 	return context.WithValue(ctx, attributesKey{}, a)
 }
 
-// attributesFrom returns those of ctx, or nil.
+// attributesFrom returns the attributes in ctx, or nil.
 func attributesFrom(ctx context.Context) sdk.Attributes {
 	a, _ := ctx.Value(attributesKey{}).(sdk.Attributes)
 	return a

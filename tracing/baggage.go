@@ -6,14 +6,14 @@ import (
 	"go.opentelemetry.io/otel/baggage"
 )
 
-// Limits of W3C baggage. A receiver drops members, or all, beyond them.
+// Limits of W3C baggage. Beyond them, a receiver drops some members or all of them.
 const (
 	maxMembers = 64
 	maxBaggage = 8192
 )
 
-// FromBaggage returns the text in the OpenTelemetry baggage of ctx; "" if there
-// is none. It allocates nothing.
+// FromBaggage returns the text in the OpenTelemetry baggage of ctx; "" if there is none. It does
+// not allocate.
 func FromBaggage(ctx context.Context) string {
 	b := baggage.FromContext(ctx)
 	if b.Len() == 0 {
@@ -22,10 +22,9 @@ func FromBaggage(ctx context.Context) string {
 	return b.Member(Key).Value()
 }
 
-// ContextWithBaggage returns a context whose baggage has the text as a member,
-// beside those of the application, which stay. Where these leave no room within
-// the limits of baggage, ctx is returned without the member: the carriers' own
-// key has the text all the same.
+// ContextWithBaggage returns a context with the text as a baggage member, in addition to the
+// members of the application. If the member does not fit into the limits of baggage, the returned
+// context has no such member; the text then travels only under the carrier's own key.
 func ContextWithBaggage(ctx context.Context, text string) context.Context {
 	b := baggage.FromContext(ctx)
 	member, err := baggage.NewMemberRaw(Key, text)
@@ -39,7 +38,7 @@ func ContextWithBaggage(ctx context.Context, text string) context.Context {
 	return baggage.ContextWithBaggage(ctx, with)
 }
 
-// withoutBaggage drops the member from the baggage of ctx.
+// withoutBaggage removes the member from the baggage of ctx.
 func withoutBaggage(ctx context.Context) context.Context {
 	b := baggage.FromContext(ctx)
 	if b.Len() == 0 || b.Member(Key).Key() == "" {

@@ -11,32 +11,32 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// maxSeries bounds how many series are counted: channel names come from peers.
-// What goes beyond is counted under the channel [Others].
+// maxSeries limits the number of series, because channel names come from other processes. Further
+// series are counted under the channel [Others].
 const maxSeries = 1024
 
-// Others stands for the channels that a process has no counter of their own for.
+// Others is the channel name for all channels without a counter of their own.
 const Others = "(others)"
 
-// Counters counts what happens to the decisions of one [Tracer]. All methods may
-// be called concurrently; counting allocates only when a series is new.
+// Counters counts decisions, cross-colour calls and errors in one process. All tracers of a
+// client share them. All methods may be called concurrently. Counting allocates only for a new
+// series.
 type Counters struct {
 	decisions, crossings, carrierErrors, ignored table
 	conflicts                                    atomic.Int64
+	registrations                                registrations
 }
 
-func newCounters() *Counters { return &Counters{} }
-
-// series identifies one count; which fields are used depends on the table.
+// series identifies one count. Each table uses only some of the fields.
 type series struct {
 	channel string
 	color   sdk.Color
 	reason  string
 }
 
-// table is a map of counters that is replaced when one is added.
+// table is a map of counters. Adding a counter replaces the map.
 type table struct {
-	mu sync.Mutex // taken to add a counter
+	mu sync.Mutex // held to add a counter
 	m  atomic.Pointer[map[series]*atomic.Int64]
 }
 
@@ -69,7 +69,7 @@ func (t *table) add(s series) *atomic.Int64 {
 	return n
 }
 
-// each calls f for all counts, in the order of their series.
+// each calls f for all counts, sorted by series.
 func (t *table) each(f func(s series, n int64)) {
 	m := t.m.Load()
 	if m == nil {
@@ -84,15 +84,15 @@ func (s series) compare(o series) int {
 	return cmp.Or(strings.Compare(s.channel, o.channel), cmp.Compare(s.color, o.color), strings.Compare(s.reason, o.reason))
 }
 
-// Decision counts a decision that a request was given in this process. [Tracer]
-// and [Trail.Pin] do so by themselves.
+// Decision counts a decision that a request got or carried in this process. [Tracer] and
+// [Trail.Pin] call it.
 func (c *Counters) Decision(channel string, color sdk.Color, reason sdk.Reason) {
 	if c != nil {
 		c.decisions.count(series{channel, color, string(reason)})
 	}
 }
 
-// Crossing counts a call that left its decided colour. Adapters call it.
+// Crossing counts a cross-colour call. Adapters call it.
 func (c *Counters) Crossing(channel string, reason sdk.Reason) {
 	if c != nil {
 		c.crossings.count(series{channel: channel, reason: string(reason)})
@@ -103,16 +103,16 @@ func (c *Counters) carrierError(carrier string, err error) {
 	c.carrierErrors.count(series{channel: carrier, reason: errorReason(err)})
 }
 
-// Snapshot is what a [Counters] had counted at one moment, in a fixed order.
+// Snapshot contains the counts of a [Counters] at one moment, sorted.
 type Snapshot struct {
 	Decisions     []DecisionCount
 	Crossings     []CrossingCount
 	CarrierErrors []CarrierErrorCount
 	Ignored       []IgnoredCount
-	Conflicts     int64 // requests whose baggage said something else than their own key
+	Conflicts     int64 // requests with different texts in the baggage and under their own key
 }
 
-// DecisionCount says how often requests were given a decision, or brought it along.
+// DecisionCount is the number of requests that got or carried a decision.
 type DecisionCount struct {
 	Channel string
 	Color   sdk.Color
@@ -120,29 +120,28 @@ type DecisionCount struct {
 	Count   int64
 }
 
-// CrossingCount says how often calls left their decided colour.
+// CrossingCount is the number of cross-colour calls.
 type CrossingCount struct {
 	Channel string
 	Reason  sdk.Reason
 	Count   int64
 }
 
-// IgnoredCount says how often something of a request could not be used by the rules
-// where it began.
+// IgnoredCount is the number of requests with data that the rules could not use at the root.
 type IgnoredCount struct {
 	Channel string
 	Reason  string // see [sdk.Ignored]
 	Count   int64
 }
 
-// CarrierErrorCount says how often a text could not be read.
+// CarrierErrorCount is the number of received texts that could not be parsed.
 type CarrierErrorCount struct {
 	Carrier string // own, legacy or baggage
 	Reason  string // syntax, too_long, order, color, version or doubled
 	Count   int64
 }
 
-// Snapshot returns the counts so far.
+// Snapshot returns the current counts.
 func (c *Counters) Snapshot() Snapshot {
 	if c == nil {
 		return Snapshot{}

@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// exampleTracer returns the tracer of a gateway, while all new requests of the
-// channel "order" go to blue. Programs get their client from a real source.
+// exampleTracer returns the tracer of a gateway. All new requests of the channel "order" go to
+// blue. Real programs create their client with a real source.
 func exampleTracer() (tracer *tracing.Tracer, stop func()) {
 	source, err := sdk.NewMemorySource(active("order", 100, "order"))
 	if err != nil {
@@ -28,7 +28,7 @@ func exampleTracer() (tracer *tracing.Tracer, stop func()) {
 	return tracer, func() { _ = client.Shutdown(context.Background()) }
 }
 
-// The edge decides each request and drops what the request says about itself.
+// The edge decides each request and ignores the decisions that the client sends.
 func ExampleTracer_Middleware() {
 	tracer, stop := exampleTracer()
 	defer stop()
@@ -39,7 +39,7 @@ func ExampleTracer_Middleware() {
 	edge := tracer.Middleware()(handler)
 
 	r := httptest.NewRequest(http.MethodGet, "/", nil)
-	r.Header.Set(tracing.Key, "#1~order:g:17") // from outside: not believed
+	r.Header.Set(tracing.Key, "#1~order:g:17") // from outside: not trusted
 	edge.ServeHTTP(httptest.NewRecorder(), r)
 
 	inner := tracer.Middleware(tracing.WithTrust())(handler)
@@ -49,7 +49,7 @@ func ExampleTracer_Middleware() {
 	// order green carried
 }
 
-// Work that begins without a request, such as a timer's, is a root of its own.
+// Work that begins without a request, such as a timer's, has its own root.
 func ExampleTracer_Start() {
 	tracer, stop := exampleTracer()
 	defer stop()
@@ -71,7 +71,7 @@ func ExampleDetach() {
 	ctx, trail := tracer.Start(ctx, nil)
 	trail.Open(tracer.Client().Activity())
 
-	release := trail.Hold() // a restart waits for the goroutine, too
+	release := trail.Hold() // a restart also waits for the goroutine
 	requestIsOver, done := make(chan struct{}), make(chan struct{})
 	go func(ctx context.Context) {
 		defer close(done)

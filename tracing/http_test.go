@@ -20,7 +20,8 @@ type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// serve lets the middleware handle a request and returns what the handler saw.
+// serve passes a request through the middleware and returns the request that the handler
+// received.
 func serve(t *testing.T, tracer *tracing.Tracer, r *http.Request, opts ...tracing.MiddlewareOption) *http.Request {
 	t.Helper()
 	var seen *http.Request
@@ -40,7 +41,7 @@ func request(headers ...string) *http.Request {
 	return r
 }
 
-// appBaggage returns a context with a member of the application and ours.
+// appBaggage returns a context with one baggage member of the application and ours.
 func appBaggage(t testing.TB, ctx context.Context, text string) context.Context {
 	t.Helper()
 	b, err := baggage.Parse("app=1")
@@ -245,7 +246,7 @@ func TestTransport(t *testing.T) {
 	}
 }
 
-// What a propagator below the transport sends agrees with the own header.
+// The baggage that an inner propagator sends matches our own header.
 func TestTransportBringsTheBaggageUpToDate(t *testing.T) {
 	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
 	ctx, trail := tracer.Receive(appBaggage(t, t.Context(), "#1~order:g:17"), "", false)

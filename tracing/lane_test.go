@@ -10,8 +10,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// laned returns a tracer of a process under rules with the lanes f-1 and f-2, and an
-// idle channel.
+// laned returns the tracer of a process. The rules have the lanes f-1 and f-2 and an idle
+// channel.
 func laned(t *testing.T, id sdk.Identity) *tracing.Tracer {
 	t.Helper()
 	source, err := sdk.NewMemorySource(idle("shop", "order"))
@@ -55,8 +55,8 @@ func TestLaneOfHTTPRequests(t *testing.T) {
 	}
 }
 
-// A lane stays with a request over hops that are not of it, and over such as know
-// nothing but the header.
+// A request keeps its lane when it passes processes outside of the lane, and proxies that only
+// know the header.
 func TestLaneTravels(t *testing.T) {
 	gateway, other, lane := laned(t, sdk.Identity{Service: "gateway"}), laned(t, sdk.Identity{Service: "coupon"}), laned(t, sdk.Identity{Service: "order", Lane: "f-2"})
 	ctx, trail := gateway.Start(tracing.ContextWithAttributes(t.Context(), func(name string) (string, bool) { return "f-1", name == "x-lane" }), nil)

@@ -9,15 +9,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// deaf is told what the process does and forgets it; a process that reports to
-// nobody measures nothing.
+// deaf is a reporter that discards all reports. Without a reporter, a process does not measure
+// its load.
 type deaf struct{}
 
 func (deaf) Report(context.Context, sdk.Report) error { return nil }
 func (deaf) Close(context.Context) error              { return nil }
 
-// Where requests enter, the process tells what was drawn by the share, and how long
-// they took; where they come from elsewhere, only that.
+// A process at the root reports the number of requests decided by the share, and their duration.
+// Other processes report only the duration.
 func TestWhatAProcessCarries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source, err := sdk.NewMemorySource(active("shop", 25, "order"))
@@ -28,7 +28,7 @@ func TestWhatAProcessCarries(t *testing.T) {
 		order := newTracerOf(t, sdk.Identity{Service: "order", Color: sdk.Green}, source, sdk.WithReporter(deaf{}))
 		const took = 80 * time.Millisecond
 		for range 150 {
-			for range 10 { // at once
+			for range 10 { // concurrent requests
 				_, root := gateway.Start(t.Context(), nil)
 				root.Open(gateway.Client().Activity())
 				_, hop := order.Receive(t.Context(), root.Text(), true)
@@ -36,7 +36,7 @@ func TestWhatAProcessCarries(t *testing.T) {
 				go func() {
 					time.Sleep(took)
 					hop.Close()
-					hop.Close() // is told of once
+					hop.Close() // the duration is recorded once
 					root.Close()
 				}()
 			}
@@ -67,4 +67,29 @@ func TestWhatAProcessCarries(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A failed request is counted once, when it ends; one that is not counted at all does not fail.
+func TestFailIsCountedOnce(t *testing.T) {
+	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+	count := tracer.Client().Activity().Counter("order")
+	_, trail := tracer.Start(t.Context(), nil)
+	trail.Fail()
+	trail.Open(tracer.Client().Activity())
+	trail.Close()
+	if got := count.Failures(sdk.Blue); got != 0 {
+		t.Errorf("%d failed, want none: the trail was not open", got)
+	}
+	_, trail = tracer.Start(t.Context(), nil)
+	trail.Open(tracer.Client().Activity())
+	trail.Fail()
+	trail.Fail()
+	if got := count.Failures(sdk.Blue); got != 0 {
+		t.Errorf("%d failed before the end", got)
+	}
+	trail.Close()
+	trail.Close()
+	if got := count.Failures(sdk.Blue); got != 1 {
+		t.Errorf("%d failed, want 1", got)
+	}
 }

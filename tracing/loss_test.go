@@ -17,8 +17,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// otelHandler and otelTransport stand for the usual OpenTelemetry
-// instrumentation of HTTP: they know a propagator and a span, and nothing of us.
+// otelHandler and otelTransport represent the usual OpenTelemetry instrumentation of HTTP. They
+// use only a propagator and a span, and nothing of this package.
 func otelHandler(tp trace.TracerProvider, p propagation.TextMapPropagator, next http.Handler) http.Handler {
 	tr := tp.Tracer("test")
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -36,7 +36,7 @@ func otelTransport(p propagation.TextMapPropagator, base http.RoundTripper) http
 	})
 }
 
-// wire is a transport that hands requests to a handler as a server would.
+// wire is a transport that passes requests directly to a handler, like a server.
 func wire(h http.Handler) http.RoundTripper {
 	return roundTripper(func(r *http.Request) (*http.Response, error) {
 		in := httptest.NewRequest(r.Method, r.URL.String(), nil)
@@ -56,8 +56,8 @@ var (
 	leaveBaggage  = func(ctx context.Context) context.Context { return ctx }
 )
 
-// manyMembers replaces the baggage by n members of the application. As an
-// application could, it goes beyond the limit by SetMember, which does not check.
+// manyMembers replaces the baggage with n members of the application. Like an application, it can
+// exceed the limit, because SetMember does not check it.
 func manyMembers(ctx context.Context, n int) context.Context {
 	var b baggage.Baggage
 	for i := range n {
@@ -72,13 +72,13 @@ func manyMembers(ctx context.Context, n int) context.Context {
 	return baggage.ContextWithBaggage(ctx, b)
 }
 
-// TestNothingIsLost sends a request from an edge to a service, over a hop of
-// each kind, with each kind of treatment of the baggage by the application.
+// TestNothingIsLost sends a request from an edge to a service. It combines each kind of
+// connection with each way in which an application can change the baggage.
 func TestNothingIsLost(t *testing.T) {
 	type hop struct {
 		name       string
 		propagator propagation.TextMapPropagator
-		below      bool // the instrumentation sits below our transport
+		below      bool // the instrumentation is inside our transport
 	}
 	hops := []hop{
 		{"no propagator", noPropagator, false}, {"no propagator below", noPropagator, true},
@@ -129,7 +129,7 @@ func TestNothingIsLost(t *testing.T) {
 	}
 }
 
-// A hop in the middle that knows only OpenTelemetry carries the baggage on.
+// A service that only supports OpenTelemetry forwards the baggage.
 func TestBaggageCrossesAForeignHop(t *testing.T) {
 	service := newTracer(t, "user", sdk.Neutral, active("order", 50, "order"))
 	tp := sdktrace.NewTracerProvider()

@@ -14,7 +14,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// active returns an active channel with the given share of blue in 100.
+// active returns an active channel with the given percentage for blue.
 func active(name string, blue int, services ...string) *sdk.Channel {
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: name, Revision: 17, State: sdk.Active, Services: services,
@@ -28,7 +28,7 @@ func idle(name string, services ...string) *sdk.Channel {
 	return ch
 }
 
-// newTracer returns a tracer of a process that has read the channels.
+// newTracer returns the tracer of a process that has read the channels.
 func newTracer(t testing.TB, service string, color sdk.Color, channels ...*sdk.Channel) *tracing.Tracer {
 	t.Helper()
 	source, err := sdk.NewMemorySource(channels...)
@@ -56,12 +56,12 @@ func newTracerOf(t testing.TB, id sdk.Identity, source sdk.Source, opts ...sdk.O
 	return tracing.New(client)
 }
 
-// silent is a source whose pushes are all lost.
+// silent is a source that loses all pushes.
 type silent struct{ *sdk.MemorySource }
 
 func (silent) Watch(string, func(string)) (func(), error) { return func() {}, nil }
 
-// waitFor polls until the condition holds.
+// waitFor polls until the condition is true.
 func waitFor(t *testing.T, condition func() bool) {
 	t.Helper()
 	tick := time.NewTicker(time.Millisecond)

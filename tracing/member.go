@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// The functions in this file work on baggage headers as text. Other members are
-// kept byte for byte, also those that a parser would refuse, and a header beyond
-// the limits of baggage still gives its member.
+// The functions in this file process baggage headers as text. They keep other members byte for
+// byte, even if a parser would reject them. They also find our member in a header that exceeds
+// the limits of baggage.
 
-// findMember returns the value of our member in the headers; "" if there is none.
-// As everywhere, the last one counts.
+// findMember returns the value of our member in the headers; "" if there is none. If there are
+// several, the last one counts, as in OpenTelemetry.
 func findMember(headers []string) string {
 	value := ""
 	for _, header := range headers {
@@ -33,7 +33,7 @@ func memberValue(member string) (value string, ours bool) {
 	return unescape(strings.TrimSpace(value)), true
 }
 
-// unescape undoes percent encoding, which some carriers apply to every value.
+// unescape decodes percent encoding, which some carriers apply to every value.
 func unescape(s string) string {
 	if strings.IndexByte(s, '%') < 0 {
 		return s
@@ -44,7 +44,7 @@ func unescape(s string) string {
 	return s
 }
 
-// hasMember reports whether our member is in the headers, with any value.
+// hasMember reports whether the headers contain our member, with any value.
 func hasMember(headers []string) bool {
 	for _, header := range headers {
 		for member := range strings.SplitSeq(header, ",") {
@@ -56,7 +56,7 @@ func hasMember(headers []string) bool {
 	return false
 }
 
-// dropMember returns the headers without our member; what is left empty is gone.
+// dropMember returns the headers without our member. It omits headers that become empty.
 func dropMember(headers []string) []string {
 	var kept []string
 	for _, header := range headers {
@@ -73,8 +73,8 @@ func dropMember(headers []string) []string {
 	return kept
 }
 
-// mergeMember returns one header that has the members of the others, and the text
-// as our member unless the limits of baggage leave no room for it.
+// mergeMember returns one header with the members of all headers. It adds the text as our member
+// if that fits into the limits of baggage.
 func mergeMember(headers []string, text string) string {
 	others := strings.Join(dropMember(headers), ",")
 	if others == "" {
@@ -87,10 +87,9 @@ func mergeMember(headers []string, text string) string {
 	return others + "," + Key + "=" + text
 }
 
-// RenewBaggage returns the headers of W3C baggage as one, with the text as our
-// member in place of the one that stands there, and the others as they are. An
-// empty text only takes ours out. It is for adapters whose framework sends
-// headers on that nobody has looked at.
+// RenewBaggage merges W3C baggage headers into one. The text replaces the value of our member;
+// all other members stay unchanged. An empty text removes our member. Adapters need it if their
+// framework forwards headers without processing them.
 func RenewBaggage(headers []string, text string) string {
 	if text == "" {
 		return strings.Join(dropMember(headers), ",")

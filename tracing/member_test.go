@@ -33,9 +33,8 @@ func TestMergeMemberKeepsTheLimits(t *testing.T) {
 	}
 }
 
-// FuzzMember compares the handling of baggage headers as text with
-// OpenTelemetry's parser: what that would read as our member is found, and is
-// gone after a drop; the other members stay.
+// FuzzMember compares the processing of baggage headers as text with OpenTelemetry's parser. Both
+// must find our member, dropMember must remove it, and the other members must stay.
 func FuzzMember(f *testing.F) {
 	for _, s := range []string{"", "a=1", "bluegreen=#1~a:b:1", "a=1 , bluegreen = x ;p=1,b=2", "bluegreen=1,bluegreen=2", "bluegreen;p=1", "Bluegreen=1", "bluegree%6e=1", ",,=,", "a=1\t,\tbluegreen\t=x", "bluegreen=%zz"} {
 		f.Add(s)

@@ -9,8 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// RegisterMetrics registers observable instruments that read counters and client
-// at each collection; the request path pays for none of them.
+// RegisterMetrics registers observable instruments. They read counters and client at each
+// collection, so they cost nothing on the request path.
 //
 //	bluegreen.decisions          {decision}  channel, color, decision.source
 //	bluegreen.crossings          {call}      channel, reason
@@ -24,9 +24,20 @@ import (
 //	bluegreen.rule.revision      {revision}  channel
 //	bluegreen.rule.updates       {update}    reason (applied or refused)
 //
-// Unregister the returned registration before the client is shut down.
+// Counters are exported as 0 before the first event. Counters with a channel are exported as soon
+// as the rules contain the channel. Registering the same counters with the same meter again does
+// not duplicate the values.
+//
+// Unregister the returned registration before the client shuts down.
 func RegisterMetrics(meter metric.Meter, client *sdk.Client, counters *Counters) (metric.Registration, error) {
 	m := &instruments{client: client, counters: counters}
+	if counters == nil {
+		return m.register(meter)
+	}
+	return counters.registrations.share(meter, func() (metric.Registration, error) { return m.register(meter) })
+}
+
+func (m *instruments) register(meter metric.Meter) (metric.Registration, error) {
 	if err := m.create(meter); err != nil {
 		return nil, err
 	}
@@ -55,7 +66,7 @@ func (m *instruments) create(meter metric.Meter) (err error) {
 		{&m.crossings, "bluegreen.crossings", "{call}", "Calls that left their decided colour."},
 		{&m.misrouted, "bluegreen.misrouted", "{request}", "Requests that came in on another colour than they carried."},
 		{&m.errors, "bluegreen.carrier.errors", "{value}", "Carried texts that could not be read."},
-		{&m.conflicts, "bluegreen.carrier.conflicts", "{value}", "Requests whose baggage said something else than their own key."},
+		{&m.conflicts, "bluegreen.carrier.conflicts", "{value}", "Requests whose baggage differed from their own key."},
 		{&m.ignored, "bluegreen.ignored", "{request}", "Requests of which the rules could not use something where they began."},
 		{&m.started, "bluegreen.requests.started", "{request}", "Requests started in the life of the process."},
 		{&m.logs, "bluegreen.logs", "{record}", "Records logged for requests."},
@@ -80,7 +91,8 @@ func (m *instruments) observe(_ context.Context, o metric.Observer) error {
 	observe := func(c metric.Int64Observable, n int64, attrs ...attribute.KeyValue) {
 		o.ObserveInt64(c, n, metric.WithAttributes(attrs...))
 	}
-	s := m.counters.Snapshot()
+	channels := m.client.Rules().Channels()
+	s := m.counters.Snapshot().withZeros(channels)
 	misrouted := map[string]int64{}
 	for _, d := range s.Decisions {
 		observe(m.decisions, d.Count, AttrChannel.String(d.Channel), AttrColor.String(d.Color.String()), AttrSource.String(string(d.Reason)))
@@ -101,7 +113,7 @@ func (m *instruments) observe(_ context.Context, o metric.Observer) error {
 	for _, i := range s.Ignored {
 		observe(m.ignored, i.Count, AttrChannel.String(i.Channel), AttrReason.String(i.Reason))
 	}
-	for _, ch := range m.client.Rules().Channels() {
+	for _, ch := range channels {
 		name := AttrChannel.String(ch.Name)
 		observe(m.revision, ch.Revision, name)
 		count := m.client.Activity().Counter(ch.Name)

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/metertest"
+	"github.com/bluegreen-go/bluegreen/internal/test/metertest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -109,3 +109,30 @@ func TestNilCounters(t *testing.T) {
 		t.Errorf("snapshot = %v, want nothing", s)
 	}
 }
+
+// Each part of a program creates its own tracer. All tracers share their counts, and the counts
+// are exported only once.
+func TestTracersOfAClientCountTogether(t *testing.T) {
+	first := newTracer(t, "order", sdk.Neutral, active("order", 50, "order"))
+	second := tracing.New(first.Client())
+	m := &metertest.Meter{}
+	for _, tracer := range []*tracing.Tracer{first, second} {
+		if _, err := tracing.RegisterMetrics(m, tracer.Client(), tracer.Counters()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, want := range []int64{0, 2} {
+		seen, err := m.Collect(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, ok := seen["crossings{channel=order,reason=corrected}"]; !ok || got != want {
+			t.Errorf("%d crossings (exported: %v), want %d", got, ok, want)
+		}
+		first.Counters().Crossing("order", sdk.Corrected)
+		second.Counters().Crossing("order", sdk.Corrected)
+	}
+}
+
+// Counters must stay comparable, because released programs may compare them.
+var _ = tracing.Counters{} == tracing.Counters{}

@@ -23,28 +23,28 @@ type middlewareConfig struct {
 	legacy     []string // canonical header names
 }
 
-// WithTrust accepts the decisions that every request carries. It is for services
-// that only services of the same estate can reach.
+// WithTrust accepts the decisions that requests carry. Use it only for services that cannot be
+// reached from outside.
 func WithTrust() MiddlewareOption {
 	return WithTrustFunc(func(*http.Request) bool { return true })
 }
 
-// WithTrustFunc accepts the decisions of the requests that f approves of, for
-// example by their client certificate. f is called concurrently.
+// WithTrustFunc accepts the decisions of requests for which f returns true, for example because
+// of their client certificate. f is called concurrently.
 func WithTrustFunc(f func(*http.Request) bool) MiddlewareOption {
 	return middlewareOption(func(c *middlewareConfig) { c.trust = f })
 }
 
-// WithAttributes sets where the attributes that entry rules and the key of a
-// channel look at come from; f is called, concurrently, for requests that are
-// decided here. The default is [RequestAttributes].
+// WithAttributes sets the function that returns the attributes of a request. Entry rules and the
+// key of a channel use them. f is called concurrently, and only for requests that are decided
+// here. The default is [RequestAttributes].
 func WithAttributes(f func(*http.Request) sdk.Attributes) MiddlewareOption {
 	return middlewareOption(func(c *middlewareConfig) { c.attributes = f })
 }
 
-// WithLegacyHeader names headers, such as "uberctx-bluegreen", in which a
-// trusted request that has nothing under [Key] may carry the text; the first
-// that is there counts. Of other requests they are dropped.
+// WithLegacyHeader names additional headers that may contain the text, such as
+// "uberctx-bluegreen". The middleware reads them only from trusted requests without a header
+// [Key]; the first non-empty one counts. It removes them from all other requests.
 func WithLegacyHeader(names ...string) MiddlewareOption {
 	return middlewareOption(func(c *middlewareConfig) {
 		for _, name := range names {
@@ -53,24 +53,26 @@ func WithLegacyHeader(names ...string) MiddlewareOption {
 	})
 }
 
-// Middleware returns what wraps a service's HTTP handlers. It decides each
-// request at its root, with its attributes, and counts it as under way while the
-// handler runs. Responses are left alone.
+// Middleware returns a function that wraps the HTTP handlers of a service. It decides each
+// request at its root by the attributes of the request, and counts it as in flight while the
+// handler runs. A request whose response has a 5xx status counts as failed, see [Trail.Fail]. The
+// middleware does not change responses. [sdk.Client.Shutdown] waits for connections that handlers
+// have taken over, such as WebSockets.
 //
-// By default every request is taken to come from outside: what it carries is
-// dropped, that is, the header [Key], legacy headers, and the member of the
-// baggage, in the header as well as in the request's context; other members are
-// kept. See [WithTrust].
+// By default, the middleware assumes that every request comes from outside, and removes its
+// decisions: the header [Key], legacy headers, and the baggage member, both in the header and in
+// the request's context. Other baggage members stay. See [WithTrust].
 //
-// Wrap the handler inside of one that makes spans (otelhttp), so that the seed
-// comes from the trace and the decision is put on the span. Where strangers may
-// choose the trace id, let that handler begin a trace of its own
-// (otelhttp.WithPublicEndpoint): who chooses the trace id chooses the seed.
+// Place the middleware inside of a handler that creates spans (otelhttp). Then the seed comes
+// from the trace, and the span contains the decision. A client that can choose the trace ID can
+// also choose the seed. At a public endpoint, configure the outer handler to start a new trace
+// (otelhttp.WithPublicEndpoint).
 func (t *Tracer) Middleware(opts ...MiddlewareOption) func(http.Handler) http.Handler {
 	c := middlewareConfig{attributes: RequestAttributes}
 	for _, o := range opts {
 		o.applyMiddleware(&c)
 	}
+	t.countFailures()
 	return func(next http.Handler) http.Handler {
 		return &handler{tracer: t, config: c, next: next}
 	}
@@ -88,11 +90,15 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r, trail := h.begin(r)
 	if trail.Open(h.tracer.client.Activity()) {
 		defer trail.Close()
+		w = trail.watch(w)
+	}
+	if r.Header["Upgrade"] != nil {
+		w = upgradable{w, h.tracer}
 	}
 	h.next.ServeHTTP(w, r)
 }
 
-// begin returns the request as the handler sees it, and its trail, if any.
+// begin returns the request for the wrapped handler, and its trail, if there is one.
 func (h *handler) begin(r *http.Request) (*http.Request, *Trail) {
 	if h.config.trust != nil && h.config.trust(r) {
 		if FromContext(r.Context()) == nil {
@@ -103,6 +109,7 @@ func (h *handler) begin(r *http.Request) (*http.Request, *Trail) {
 	} else {
 		r = h.drop(r)
 	}
+	h.tracer.noteUndecided(h.tracer.client.Rules())
 	var attributes sdk.Attributes
 	if h.tracer.client.Rules().Asks() {
 		attributes = h.attributes(r)
@@ -127,7 +134,7 @@ func (h *handler) attributes(r *http.Request) (a sdk.Attributes) {
 	return a
 }
 
-// withHeader adds a header to a request's attributes, whatever else they are.
+// withHeader adds a header to a request's attributes. It takes precedence over the others.
 func withHeader(r *http.Request, header string, others sdk.Attributes) sdk.Attributes {
 	return func(name string) (string, bool) {
 		switch {
@@ -140,7 +147,7 @@ func withHeader(r *http.Request, header string, others sdk.Attributes) sdk.Attri
 	}
 }
 
-// accept takes what a trusted request carries.
+// accept reads the decisions that a trusted request carries.
 func (h *handler) accept(r *http.Request) (context.Context, *Trail) {
 	ctx := r.Context()
 	c := carried{carrier: carrierOwn, member: FromBaggage(ctx)}
@@ -155,7 +162,7 @@ func (h *handler) accept(r *http.Request) (context.Context, *Trail) {
 	return h.tracer.accept(ctx, c)
 }
 
-// single returns the one value of a header; several different ones are an error.
+// single returns the value of a header. Several different values are an error.
 func (h *handler) single(ctx context.Context, carrier string, values []string) string {
 	if len(values) == 0 {
 		return ""
@@ -169,14 +176,14 @@ func (h *handler) single(ctx context.Context, carrier string, values []string) s
 	return values[0]
 }
 
-// The keys of the headers in an [http.Header].
+// Keys of the headers in an [http.Header].
 var (
 	headerKey        = http.CanonicalHeaderKey(Key)
 	baggageHeaderKey = http.CanonicalHeaderKey(baggageHeader)
 )
 
-// drop returns the request without what it carries. The request itself is not
-// changed, and is returned if it carries nothing.
+// drop returns a copy of the request without the carried decisions. If the request carries none,
+// drop returns the request itself.
 func (h *handler) drop(r *http.Request) *http.Request {
 	ctx := withoutBaggage(r.Context())
 	header := r.Header
@@ -193,14 +200,14 @@ func (h *handler) drop(r *http.Request) *http.Request {
 	return r
 }
 
-// carriesText reports whether our header, or our member in the baggage, is there.
+// carriesText reports whether the headers contain our header or our baggage member.
 func carriesText(header http.Header) bool {
 	return header[headerKey] != nil || hasMember(header[baggageHeaderKey])
 }
 
-// stripped returns a copy without our header and our member in the baggage.
+// stripped returns a copy without our header and our baggage member.
 func stripped(header http.Header) http.Header {
-	header = maps.Clone(header) // the slices are replaced, never written to
+	header = maps.Clone(header) // the code below replaces slices and never modifies them
 	delete(header, headerKey)
 	if kept := dropMember(header[baggageHeaderKey]); len(kept) > 0 {
 		header[baggageHeaderKey] = kept

@@ -10,22 +10,20 @@ import (
 
 const baggageHeader = "baggage"
 
-// Propagator is an OpenTelemetry propagator for programs that move their context
-// with one. It writes the trail's text under [Key], and puts the baggage member
-// back where the application has replaced the baggage. List it last, after
-// propagation.Baggage:
+// Propagator is an OpenTelemetry propagator, for programs that transfer their context with
+// propagators. It writes the trail's text under [Key], and restores the baggage member if the
+// application has replaced the baggage. List it last, after propagation.Baggage:
 //
 //	propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{}, tracing.Propagator{})
 //
-// Extract does not make a trail: it leaves the text in the baggage of the
-// context, where [Tracer.Receive] finds it and [Tracer.Middleware] drops it at
-// the edge.
+// Extract does not create a trail. It stores the text in the baggage of the context.
+// [Tracer.Receive] reads it there, and [Tracer.Middleware] removes it at the edge.
 type Propagator struct{}
 
 var _ propagation.TextMapPropagator = Propagator{}
 
-// Inject writes the text of the trail in ctx. Without a trail, an old text in the
-// carrier is made empty, which counts as none.
+// Inject writes the text of the trail in ctx. Without a trail, it replaces an old text in the
+// carrier with an empty one, which counts as missing.
 func (Propagator) Inject(ctx context.Context, carrier propagation.TextMapCarrier) {
 	text := FromContext(ctx).Text()
 	if text == "" {
@@ -44,8 +42,8 @@ func (Propagator) Inject(ctx context.Context, carrier propagation.TextMapCarrier
 	}
 }
 
-// Extract leaves the text under the own key in the baggage of the returned
-// context. One that cannot be read is ignored.
+// Extract returns a context with the text of the carrier in its baggage. It ignores a text that
+// cannot be parsed.
 func (Propagator) Extract(ctx context.Context, carrier propagation.TextMapCarrier) context.Context {
 	text := carrier.Get(Key)
 	if text == "" || text == FromBaggage(ctx) {

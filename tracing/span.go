@@ -15,25 +15,25 @@ const (
 	AttrColor    = attribute.Key("bluegreen.color")
 	AttrSource   = attribute.Key("bluegreen.decision.source") // the reason
 	AttrRevision = attribute.Key("bluegreen.rule.revision")   // spans only
-	AttrTrail    = attribute.Key("bluegreen.trail")           // the whole text; spans only
+	AttrTrail    = attribute.Key("bluegreen.trail")           // the complete text; spans only
 	AttrFrom     = attribute.Key("bluegreen.color.decided")   // crossings only
 	AttrCarrier  = attribute.Key("bluegreen.carrier")
 	AttrReason   = attribute.Key("bluegreen.reason")
 	AttrLane     = attribute.Key("bluegreen.lane")
-	AttrServing  = attribute.Key("bluegreen.lane.serving") // whose instances a call goes to; lane-empty only
+	AttrServing  = attribute.Key("bluegreen.lane.serving") // lane whose instances serve the call; lane-empty only
 )
 
-// Events of spans: anomalies only.
+// Events of spans. They report anomalies only.
 const (
-	EventCrossing     = "bluegreen.crossing"      // the call left its decided colour
-	EventMisrouted    = "bluegreen.misrouted"     // the request came in on another colour than it carried
-	EventCarrierError = "bluegreen.carrier.error" // what the request carried could not be read
-	EventLaneEmpty    = "bluegreen.lane.empty"    // the lane of the request names the service, and has no instance
+	EventCrossing     = "bluegreen.crossing"      // cross-colour call
+	EventMisrouted    = "bluegreen.misrouted"     // the request reached a process of another colour than the one it carried
+	EventCarrierError = "bluegreen.carrier.error" // the carried text could not be parsed
+	EventLaneEmpty    = "bluegreen.lane.empty"    // the lane of the request lists the service but has no instance of it
 )
 
-// Annotate tells the span in ctx of a call that left its decided colour, as an
-// event; of any other call it says nothing. The attributes of the span stay what
-// they are: those of the request that makes the call. Adapters call it.
+// Annotate adds an event for a cross-colour call to the span in ctx. It does nothing for other
+// calls. It does not change the attributes of the span, because they describe the request that
+// makes the call. Adapters call it.
 func Annotate(ctx context.Context, d sdk.Decision) {
 	if !d.Crossing() {
 		return
@@ -44,16 +44,16 @@ func Annotate(ctx context.Context, d sdk.Decision) {
 	}
 }
 
-// AnnotateLane tells the span in ctx that a call goes elsewhere than to its lane, which
-// names the service. Adapters call it.
+// AnnotateLane adds an event to the span in ctx: the lane of the request lists the service, but
+// the call goes to another lane or to the baseline. Adapters call it.
 func AnnotateLane(ctx context.Context, lane, serving string) {
 	if span := trace.SpanFromContext(ctx); span.IsRecording() {
 		span.AddEvent(EventLaneEmpty, trace.WithAttributes(AttrLane.String(lane), AttrServing.String(serving)))
 	}
 }
 
-// annotate puts a new trail on the span in ctx: the decision for the channel of
-// this process, else the first.
+// annotate adds the decision of a new trail to the span in ctx: the decision for the channel of
+// this process, or otherwise the first one.
 func (t *Tracer) annotate(ctx context.Context, trail *Trail) {
 	span := trace.SpanFromContext(ctx)
 	ds := trail.Decisions()

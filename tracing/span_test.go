@@ -13,7 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// record runs f within a span and returns it.
+// record runs f in a span and returns the span.
 func record(t *testing.T, f func(ctx context.Context)) sdktrace.ReadOnlySpan {
 	t.Helper()
 	recorder := tracetest.NewSpanRecorder()

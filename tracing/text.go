@@ -10,8 +10,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Key is the name of the text in every carrier: attachment, header, message
-// property, job parameter, baggage member.
+// Key is the name of the text in every carrier: attachment, header, message property, job
+// parameter, baggage member.
 const Key = "bluegreen"
 
 // Limits of the text.
@@ -22,22 +22,22 @@ const (
 	maxLane     = 32 // bytes of a lane's name
 )
 
-// What can be wrong with a received text. It is then ignored as a whole.
+// Errors of a received text. A text with an error is ignored completely.
 var (
 	ErrSyntax  = errors.New("tracing: malformed text")
 	ErrTooLong = errors.New("tracing: text too long")
 	ErrOrder   = errors.New("tracing: channels are doubled or out of order")
 	ErrColor   = errors.New("tracing: unknown colour letter")
 	ErrVersion = errors.New("tracing: text of a later version")
-	ErrDoubled = errors.New("tracing: several different texts") // of a carrier, not of Parse
+	ErrDoubled = errors.New("tracing: several different texts") // reported by carriers, not by Parse
 )
 
-// Parse reads the text of a trail and appends its decisions to buf[:0]; it
-// allocates nothing if buf has room. The decisions' channel names are parts of
-// text, their reason is [sdk.Carried]. hasSeed is false for a text without a
-// seed. On an error, no decisions are returned.
+// Parse parses the text of a trail and appends its decisions to buf[:0]. It does not allocate if
+// buf has enough capacity. The channel names in the decisions are substrings of text; the reason
+// is [sdk.Carried]. hasSeed is false if the text contains no seed. If Parse returns an error, it
+// returns no decisions.
 //
-// The grammar is strict, so that each trail has one text:
+// The grammar is strict, so that each trail has exactly one text:
 //
 //	text     = seed | [ seed "~" ] entry *( "~" entry )   at most MaxText bytes
 //	seed     = [ "@" lane ] "#" number                    below 2^32
@@ -81,7 +81,8 @@ func Parse(text string, buf []sdk.Decision) (seed sdk.Seed, hasSeed bool, ds []s
 	return seed, hasSeed, ds, nil
 }
 
-// LaneOf returns the lane of a text that [Parse] takes, or ""; it is a part of text.
+// LaneOf returns the lane in a text that [Parse] accepts, or "". The result is a substring of
+// text.
 func LaneOf(text string) string {
 	if text == "" || text[0] != '@' {
 		return ""
@@ -133,7 +134,7 @@ func parseEntries(rest string, ds []sdk.Decision) ([]sdk.Decision, error) {
 	}
 }
 
-// parseHead reads the channel and the colour of the entry at s[i:], which end in a colon.
+// parseHead parses the channel and the colour of the entry at s[i:], up to the second colon.
 func parseHead(s string, i int) (name string, color sdk.Color, err error) {
 	if i >= len(s) || !nameStart(s[i]) {
 		return "", 0, ErrSyntax
@@ -156,17 +157,17 @@ func parseHead(s string, i int) (name string, color sdk.Color, err error) {
 	return "", 0, ErrSyntax
 }
 
-// number reads a decimal at s[i:] and returns the position after it.
+// number parses a decimal number at s[i:] and returns the position after it.
 func number(s string, i int, limit uint64) (n uint64, end int, ok bool) {
 	start := i
 	for ; i < len(s) && s[i]-'0' <= 9; i++ {
 		n = n*10 + uint64(s[i]-'0')
 	}
-	const most = 19 // digits that always fit into 64 bits
+	const most = 19 // a number with this many digits always fits into 64 bits
 	return n, i, i > start && i-start <= most && n <= limit && (s[start] != '0' || i == start+1)
 }
 
-// inName has the bytes of a name.
+// inName contains true for each byte that is valid in a name.
 var inName = func() (in [256]bool) {
 	for c := range in {
 		in[c] = nameByte(byte(c))
@@ -178,10 +179,10 @@ func nameStart(c byte) bool { return c >= 'a' && c <= 'z' || c >= '0' && c <= '9
 
 func nameByte(c byte) bool { return nameStart(c) || c == '.' || c == '_' || c == '-' }
 
-// Append appends the text of the lane, if any, the seed and the decisions to dst. The
-// decisions may be in any order; what the text cannot say (a neutral colour, a bad name,
-// no revision) is left out. Decisions that come late in name order are left out
-// where the text would exceed its limits: hops below decide them again.
+// Append appends the text for the lane (if there is one), the seed and the decisions to dst. The
+// decisions may be in any order. Append omits decisions that the text cannot express: a neutral
+// colour, an invalid name, no revision. If the text would exceed its limits, Append omits the
+// last decisions in name order; the next processes decide them again.
 func Append(dst []byte, lane string, seed sdk.Seed, ds []sdk.Decision) []byte {
 	limit := len(dst) + MaxText
 	if len(lane) <= maxLane && isName(lane) {
@@ -215,8 +216,8 @@ func appendEntry(dst []byte, d *sdk.Decision) []byte {
 
 func byChannel(a, b sdk.Decision) int { return strings.Compare(a.Channel, b.Channel) }
 
-// next returns the position of the decision that follows ds[i] in name order,
-// -1 if there is none; i is -1 for the first.
+// next returns the index of the decision that follows ds[i] in name order, or -1 if there is
+// none. For the first decision, i is -1.
 func next(ds []sdk.Decision, i int, sorted bool) int {
 	best, from := -1, 0
 	if sorted {
@@ -243,7 +244,7 @@ func sayable(d *sdk.Decision) bool {
 	return len(d.Channel) <= maxName && isName(d.Channel)
 }
 
-// errorReason names an error of Parse in metrics and events.
+// errorReason returns the name of a Parse error for metrics and events.
 func errorReason(err error) string {
 	switch {
 	case errors.Is(err, ErrTooLong):

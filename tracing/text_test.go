@@ -137,7 +137,7 @@ func TestAppendKeepsTheLimits(t *testing.T) {
 	}
 }
 
-// decisions generates decisions in any order, of distinct channels.
+// decisions generates decisions of distinct channels in any order.
 func decisions() *rapid.Generator[[]sdk.Decision] {
 	one := rapid.Custom(func(t *rapid.T) sdk.Decision {
 		color := rapid.SampledFrom(sdk.Colors[:]).Draw(t, "color")
@@ -173,7 +173,7 @@ func TestTextRoundTrip(t *testing.T) {
 	})
 }
 
-// carriersKeep checks that each carrier brings the text through.
+// carriersKeep checks that each carrier delivers the text unchanged.
 func carriersKeep(t *rapid.T, text string) {
 	member, err := baggage.NewMemberRaw(tracing.Key, text)
 	if err != nil {
@@ -196,14 +196,14 @@ func carriersKeep(t *rapid.T, text string) {
 	if _, rest, _ := strings.Cut(text, "#"); url.PathEscape(rest) != rest {
 		t.Fatalf("path escaping changes %q to %q", rest, url.PathEscape(rest))
 	}
-	// What remains is fine as a header value and holds no separator of message
+	// The remaining characters are valid in a header value. They include no separator of message
 	// properties (bytes 1 and 2).
 	if i := strings.IndexFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }); i >= 0 {
 		t.Fatalf("%q has %q at %d", text, text[i], i)
 	}
 }
 
-// A carrier that cuts a text loses decisions at most; it never changes a colour.
+// If a carrier truncates a text, decisions can be lost, but no colour changes.
 func TestCutTextNeverChangesAColour(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := string(tracing.Append(nil, "f-10", 4711, decisions().Draw(t, "decisions")))

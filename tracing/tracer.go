@@ -13,29 +13,43 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Tracer makes the trails of one process. Create one with [New] and share it; all
-// methods may be called concurrently.
+// Tracer creates the trails of one process. Create one with [New] and share it; all methods may
+// be called concurrently.
 type Tracer struct {
 	client   *sdk.Client
 	counters *Counters
-	settled  atomic.Bool // the wait at the start is over
-	logOnce  sync.Once   // for the first text that cannot be read
+	settled  atomic.Bool // the wait at the start of the process has ended
+	logOnce  sync.Once   // for the first text that cannot be parsed
+
+	takeovers *takeovers
+	failures  *sync.Once // adds the part of failed requests
 }
 
-// New returns a tracer that follows the rules of client.
+// process contains the data that all tracers of a client share.
+type process struct {
+	counters  Counters
+	takeovers takeovers
+	failures  sync.Once
+}
+
+type processKey struct{}
+
+// New returns a tracer that follows the rules of client. All tracers of a client share the same
+// [Counters].
 func New(client *sdk.Client) *Tracer {
-	return &Tracer{client: client, counters: newCounters()}
+	p := client.Shared(processKey{}, func() any { return new(process) }).(*process)
+	return &Tracer{client: client, counters: &p.counters, takeovers: &p.takeovers, failures: &p.failures}
 }
 
-// Client returns the client whose rules the tracer follows.
+// Client returns the client that the tracer was created with.
 func (t *Tracer) Client() *sdk.Client { return t.client }
 
-// Counters returns what was counted so far.
+// Counters returns the counters of the process.
 func (t *Tracer) Counters() *Counters { return t.counters }
 
-// Wait waits for the rules as [sdk.Client.WaitLoaded] does: only in the first
-// seconds of a process, until they are there. Afterwards it costs nothing.
-// Adapters call it before a request's root is decided.
+// Wait blocks until the rules are available, like [sdk.Client.WaitLoaded]: only in the first
+// seconds of a process. After that, it returns immediately. Adapters call it before they decide
+// the root of a request.
 func (t *Tracer) Wait(ctx context.Context) {
 	if t.settled.Load() {
 		return
@@ -45,16 +59,16 @@ func (t *Tracer) Wait(ctx context.Context) {
 	}
 }
 
-// Start begins a request in this process, as its root: every active channel is
-// decided, with the request's attributes (nil: those of [ContextWithAttributes]),
-// and the returned context holds the trail. The seed is taken from the trace in ctx, else it is
-// random. A trail that ctx holds already, even one that has ended, stays: a root
-// within a request decides nothing anew.
+// Start begins a request with this process as its root. It decides the request for every active
+// channel and returns a context with the trail. If attributes is nil, it uses those of
+// [ContextWithAttributes]. The seed comes from the trace in ctx; without a trace, it is random.
+// If ctx already has a trail, even an ended one, Start returns that trail and decides nothing.
 //
-// The lane is that of [sdk.Rules.EnterLane]. While no channel is active and the request
-// is in no lane, ctx is returned with a nil trail, and nothing is allocated.
+// [sdk.Rules.EnterLane] selects the lane. If no channel is active and the request is in no lane,
+// Start returns ctx and a nil trail, and does not allocate.
 //
-// The caller opens the trail, and closes it if it was the one that opened it.
+// The caller must open the trail. If its call of [Trail.Open] returns true, the caller must also
+// close the trail.
 func (t *Tracer) Start(ctx context.Context, attributes sdk.Attributes) (context.Context, *Trail) {
 	if trail := FromContext(ctx); trail != nil {
 		return ctx, trail
@@ -67,8 +81,8 @@ func (t *Tracer) Start(ctx context.Context, attributes sdk.Attributes) (context.
 	return t.root(ctx, rules, t.enter(rules, request), request)
 }
 
-// StartIn is [Tracer.Start] for a request that is in a given lane, "" for none, whatever
-// its attributes say: work that somebody has started there.
+// StartIn works like [Tracer.Start] but sets the lane of the request; "" means no lane. The
+// attributes do not affect the lane. Use it for work that was started in a certain lane.
 func (t *Tracer) StartIn(ctx context.Context, lane string, attributes sdk.Attributes) (context.Context, *Trail) {
 	if trail := FromContext(ctx); trail != nil {
 		return ctx, trail
@@ -80,7 +94,7 @@ func (t *Tracer) StartIn(ctx context.Context, lane string, attributes sdk.Attrib
 	return t.root(ctx, rules, lane, sdk.Request{Attributes: attributes, Now: time.Now})
 }
 
-// root makes the trail of a request that begins here.
+// root creates the trail of a request that begins here.
 func (t *Tracer) root(ctx context.Context, rules *sdk.Rules, lane string, request sdk.Request) (context.Context, *Trail) {
 	if lane == "" && !rules.AnyActive() {
 		return ctx, nil
@@ -92,7 +106,7 @@ func (t *Tracer) root(ctx context.Context, rules *sdk.Rules, lane string, reques
 	return t.begin(ctx, n)
 }
 
-// enter says which lane a request is in from here on.
+// enter returns the lane for a request that carries none.
 func (t *Tracer) enter(rules *sdk.Rules, request sdk.Request) string {
 	lane, ignored := rules.EnterLane(t.caller(), request)
 	if ignored != 0 {
@@ -101,18 +115,18 @@ func (t *Tracer) enter(rules *sdk.Rules, request sdk.Request) string {
 	return lane
 }
 
-// Receive begins a request that came in from another process with the given
-// text; found is false if the carrier had none. The baggage member in ctx stands
-// in for an absent text, and a text that cannot be read counts as absent. The
-// decisions that hold below this process are those of [sdk.Rules.Arrive]: a
-// process of an active channel puts its own colour in place of the carried one.
-// If the text was decided by newer rules than these, the client is asked to
-// refresh.
+// Receive begins a request that another process has sent with the given text; found is false if
+// the carrier had no text. If the text is missing or cannot be parsed, Receive uses the baggage
+// member in ctx. [sdk.Rules.Arrive] determines the decisions for all further calls: a process of
+// an active channel replaces the carried colour with its own. If the text was decided by newer
+// rules than this process has, Receive triggers a refresh of the client.
 //
-// With nothing carried, a trail in ctx that has not ended stays. Else, while no
-// channel is active, ctx is returned with a nil trail, and nothing is allocated.
+// If the request carries nothing and ctx has a trail that has not ended, Receive returns that
+// trail. Otherwise, if no channel is active, it returns ctx and a nil trail, and does not
+// allocate.
 //
-// The caller opens the trail, and closes it if it was the one that opened it.
+// The caller must open the trail. If its call of [Trail.Open] returns true, the caller must also
+// close the trail.
 func (t *Tracer) Receive(ctx context.Context, text string, found bool) (context.Context, *Trail) {
 	if !found {
 		text = ""
@@ -133,7 +147,16 @@ func (t *Tracer) Receive(ctx context.Context, text string, found bool) (context.
 		return ctx, nil
 	}
 	request.Seed = seedFrom(ctx)
+	t.noteUndecided(rules)
 	return t.begin(ctx, t.arrive(rules, "", lane, request))
+}
+
+// noteUndecided records that a request arrived without decisions. If callers without the SDK may
+// call a colour, control waits longer before it certifies that colour.
+func (t *Tracer) noteUndecided(rules *sdk.Rules) {
+	if ch := rules.ActiveChannel(t.client.Identity().Service); ch != nil {
+		t.client.Activity().Counter(ch.Name).Undecided(ch.Revision)
+	}
 }
 
 // Names of the carriers in metrics and events.
@@ -143,15 +166,15 @@ const (
 	carrierBaggage = "baggage"
 )
 
-// carried is what a request brought along.
+// carried contains the texts that a request carries.
 type carried struct {
 	text    string // under the own key or a legacy one
-	carrier string // which of them
-	member  string // of the baggage
+	carrier string // name of the carrier of text
+	member  string // text in the baggage
 }
 
-// accept begins a request with what it carried; the trail is nil if that is
-// nothing, or cannot be read.
+// accept begins a request with the texts that it carries. The trail is nil if there are none or
+// none can be parsed.
 func (t *Tracer) accept(ctx context.Context, c carried) (context.Context, *Trail) {
 	if c.text == "" && c.member == "" {
 		return ctx, nil
@@ -175,7 +198,7 @@ func (t *Tracer) accept(ctx context.Context, c carried) (context.Context, *Trail
 	return t.begin(ctx, t.arrive(t.client.Rules(), text, LaneOf(text), request))
 }
 
-// read parses a text; ok is false if it is empty or cannot be read.
+// read parses a text; ok is false if the text is empty or invalid.
 func (t *Tracer) read(ctx context.Context, carrier, text string, buf []sdk.Decision) (r sdk.Request, hasSeed, ok bool) {
 	if text == "" {
 		return r, false, false
@@ -188,11 +211,11 @@ func (t *Tracer) read(ctx context.Context, carrier, text string, buf []sdk.Decis
 	return sdk.Request{Seed: seed, Carried: ds, Now: time.Now}, hasSeed, true
 }
 
-// arrive makes the trail of an inbound request; an empty text makes it a root.
+// arrive creates the trail of an inbound request. If text is empty, this process is the root.
 func (t *Tracer) arrive(rules *sdk.Rules, text, lane string, request sdk.Request) *node {
 	n := &node{trail: Trail{seed: request.Seed, lane: lane, root: text == "", counters: t.counters}}
 	trail := &n.trail
-	if own := t.client.Identity().Lane; own != "" && trail.lane == "" { // what a lane's process causes is of the lane
+	if own := t.client.Identity().Lane; own != "" && trail.lane == "" { // all requests caused by a process of a lane belong to the lane
 		trail.lane, text = own, ""
 	}
 	ds := rules.Arrive(t.caller(), request, trail.inline[:0])
@@ -210,8 +233,8 @@ func (t *Tracer) arrive(rules *sdk.Rules, text, lane string, request sdk.Request
 	return n
 }
 
-// begin counts the decisions of a new trail, tells the span, and puts the trail
-// into the context; a text in the context's baggage is brought up to date.
+// begin counts the decisions of a new trail, adds them to the span, and stores the trail in the
+// context. It also updates an existing text in the context's baggage.
 func (t *Tracer) begin(ctx context.Context, n *node) (context.Context, *Trail) {
 	trail := &n.trail
 	for _, d := range trail.Decisions() {
@@ -232,7 +255,7 @@ func (t *Tracer) caller() sdk.Caller {
 	return t.client.Identity().Caller()
 }
 
-// blame notes a text that could not be read.
+// blame records a text that could not be parsed.
 func (t *Tracer) blame(ctx context.Context, carrier string, err error) {
 	t.counters.carrierError(carrier, err)
 	annotateError(ctx, carrier, err)
@@ -242,7 +265,7 @@ func (t *Tracer) blame(ctx context.Context, carrier string, err error) {
 	})
 }
 
-// seedFrom derives a seed from the trace in ctx, else draws one.
+// seedFrom returns a seed that is derived from the trace in ctx, or a random one.
 func seedFrom(ctx context.Context) sdk.Seed {
 	if id := trace.SpanContextFromContext(ctx).TraceID(); id.IsValid() {
 		return sdk.SeedOf(id)

@@ -69,7 +69,7 @@ func TestReceive(t *testing.T) {
 		service string
 		color   sdk.Color
 		text    string
-		want    string // text forwarded
+		want    string // text for further calls
 		root    bool
 		reasons []sdk.Reason
 	}{
@@ -121,7 +121,7 @@ func TestReceiveLogsOnce(t *testing.T) {
 			t.Errorf("%.20q was taken for %q", text, trail.Text())
 		}
 	}
-	if err := client.Shutdown(context.Background()); err != nil { // ends the client's own logging
+	if err := client.Shutdown(context.Background()); err != nil { // stops the client's own logging
 		t.Fatal(err)
 	}
 	if got := strings.Count(log.String(), "cannot be read"); got != 1 {
@@ -186,12 +186,13 @@ func TestReceiveRefreshes(t *testing.T) {
 		t.Fatal(err)
 	}
 	source.Put(sdk.ChannelDataID("stock"), doc)
-	// The first channel is unknown here; the second is newer than the rules.
+	// This process does not know the first channel. The revision of the second is newer than its
+	// rules.
 	tracer.Receive(t.Context(), "#1~nowhere:b:5~stock:g:18", true)
 	waitFor(t, func() bool { return tracer.Client().Rules().Channel("stock").Revision == 18 })
 }
 
-// Each request is decided with the rules at its root, however they change.
+// The decisions of a request come from the rules at its root, even if the rules change later.
 func TestTextIsTheSameEverywhere(t *testing.T) {
 	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 50, "order"), active("stock", 50, "stock"))
 	other := newTracer(t, "user", sdk.Neutral, active("order", 0, "order"), active("stock", 0, "stock"))
@@ -204,7 +205,7 @@ func TestTextIsTheSameEverywhere(t *testing.T) {
 	}
 }
 
-// An unreachable source delays requests in the first seconds only.
+// An unreachable source delays requests only in the first seconds.
 func TestWaitIsOverAfterTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source, err := sdk.NewMemorySource()
@@ -237,7 +238,7 @@ func TestWaitIsOverAfterTheStart(t *testing.T) {
 	})
 }
 
-// Work that somebody has started in a lane, or in none, is there whatever its attributes say.
+// Work that was started in a lane, or in none, stays there. Its attributes do not change that.
 func TestStartIn(t *testing.T) {
 	tracer := laned(t, sdk.Identity{Service: "order"})
 	two := func(name string) (string, bool) { return "two", name == "query:branch" }

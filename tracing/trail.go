@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -11,46 +12,50 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Trail holds the decisions of one request in one process. All calls that the
-// request makes share it. The first decision for a channel holds; none is ever
-// changed. All methods may be called concurrently, and on a nil Trail, which has
-// no decisions and counts nothing.
+// Trail contains the decisions of one request in one process. All calls of the request share it.
+// The first decision for a channel is final and never changes. All methods may be called
+// concurrently. They may also be called on a nil Trail, which has no decisions and counts
+// nothing.
 type Trail struct {
 	seed     sdk.Seed
 	lane     string
-	root     bool
 	counters *Counters
+	root     bool
+
+	answered bool                // the writer has sent a status
+	writer   http.ResponseWriter // of the HTTP request, see response
 
 	state atomic.Pointer[state]
 
-	mu       sync.Mutex    // taken by writers only
-	activity *sdk.Activity // where the trail is counted; nil: it is not open
+	mu       sync.Mutex // held by writers only
 	ended    bool
-	holds    int
-	began    time.Time // zero: the request is not timed
+	failed   bool
+	holds    int32
+	activity *sdk.Activity // counters of the open trail; nil: the trail is not open
+	began    time.Time     // zero: the request is not timed
 
-	first  state // the first state and room for its decisions: saves allocations
+	first  state // the first state and space for its decisions, to avoid allocations
 	inline [inlineDecisions]sdk.Decision
 }
 
-// inlineDecisions is how many decisions a trail holds without an allocation of
-// their own.
+// inlineDecisions is the number of decisions that a trail can store without a separate
+// allocation.
 const inlineDecisions = 3
 
-// timedOneOf is of how many requests one is timed: to look at the clock twice is
-// much of what a request costs here.
+// timedOneOf means that one of four requests is timed. Reading the clock twice would be a large
+// part of the total cost per request.
 const timedOneOf = 4
 
-// state is immutable once it is published.
+// state is immutable after it was published.
 type state struct {
-	decisions []sdk.Decision // in name order
+	decisions []sdk.Decision // sorted by channel
 	text      string
 	boxed     atomic.Value // text; see Trail.TextValue
 }
 
 type contextKey struct{}
 
-// node is a context together with the trail that it holds, in one allocation.
+// node is a context with a trail, in one allocation.
 type node struct {
 	context.Context
 	trail Trail
@@ -64,26 +69,24 @@ func (n *node) Value(key any) any {
 	return n.Context.Value(key)
 }
 
-// FromContext returns the trail of the request that ctx belongs to, or nil.
+// FromContext returns the trail in ctx, or nil.
 func FromContext(ctx context.Context) *Trail {
 	t, _ := ctx.Value(contextKey{}).(*Trail)
 	return t
 }
 
-// NewContext returns a context that holds t; nil hides the trail of ctx.
+// NewContext returns a context with the trail t. A nil t hides the trail of ctx.
 func NewContext(ctx context.Context, t *Trail) context.Context {
 	return context.WithValue(ctx, contextKey{}, t)
 }
 
-// Detach returns a context for work that outlives the request: it is never
-// cancelled and has no deadline, but keeps the values of ctx, the trail among
-// them, so that calls made later go where the request went. The request's count
-// ends with the request all the same; work that must hold up a restart calls
-// [Trail.Hold] as well.
+// Detach returns a context for work that outlives the request. It is never cancelled and has no
+// deadline, but keeps the values of ctx, including the trail. So later calls go to the same
+// colours as the request. The work does not count as in flight after the request has ended. If a
+// restart must wait for the work, also call [Trail.Hold].
 func Detach(ctx context.Context) context.Context { return context.WithoutCancel(ctx) }
 
-// Decisions returns the decisions so far, in name order. The slice must not be
-// changed.
+// Decisions returns the current decisions, sorted by channel. The slice must not be changed.
 func (t *Trail) Decisions() []sdk.Decision {
 	if t == nil {
 		return nil
@@ -91,8 +94,8 @@ func (t *Trail) Decisions() []sdk.Decision {
 	return t.state.Load().decisions
 }
 
-// Text returns what travels: the received text, byte for byte, while nothing was
-// added to it or replaced.
+// Text returns the text to send to other processes. It equals the received text, byte for byte,
+// unless a decision was added or replaced.
 func (t *Trail) Text() string {
 	if t == nil {
 		return ""
@@ -100,9 +103,8 @@ func (t *Trail) Text() string {
 	return t.state.Load().text
 }
 
-// TextValue returns what Text does, as the kind of value that carriers such as
-// the attachments of dubbo-go hold. It is made once while the text stands,
-// however many calls the request makes.
+// TextValue returns the same as Text, as an interface value for carriers such as the attachments
+// of dubbo-go. The value is allocated only once per text, independent of the number of calls.
 func (t *Trail) TextValue() any {
 	if t == nil {
 		return ""
@@ -123,7 +125,7 @@ func (t *Trail) Seed() sdk.Seed {
 	return t.seed
 }
 
-// Lane returns the lane that the request is in; "" if it is in none.
+// Lane returns the lane of the request; "" if it is in none.
 func (t *Trail) Lane() string {
 	if t == nil {
 		return ""
@@ -131,12 +133,12 @@ func (t *Trail) Lane() string {
 	return t.lane
 }
 
-// Root reports whether the trail was made in this process, not received.
+// Root reports whether this process is the root of the request.
 func (t *Trail) Root() bool { return t != nil && t.root }
 
-// Pin adds a decision unless there is one for its channel already, and returns
-// the one that holds. A decision added to an open trail is counted as under way.
-// A decision without a channel or a colour is returned and not added.
+// Pin adds a decision if the trail has none for its channel, and returns the valid one. If the
+// trail is open, the new decision counts as in flight. A decision without a channel or a colour
+// is returned but not added.
 func (t *Trail) Pin(d sdk.Decision) sdk.Decision {
 	if t == nil || d.Channel == "" || d.Color == sdk.Neutral {
 		return d
@@ -164,9 +166,9 @@ func (t *Trail) Pin(d sdk.Decision) sdk.Decision {
 	return d
 }
 
-// Open counts the request as under way in a, in each channel and colour that it
-// is decided for or will be. It reports whether this call opened the trail: who
-// opened it closes it. A trail opens once.
+// Open counts the request as in flight in a, for each channel and colour of its decisions,
+// including later ones. It reports whether this call opened the trail; in that case the caller
+// must close it. A trail can be opened only once.
 func (t *Trail) Open(a *sdk.Activity) bool {
 	if t == nil || a == nil {
 		return false
@@ -193,9 +195,18 @@ func (t *Trail) Open(a *sdk.Activity) bool {
 	return true
 }
 
-// Close says that the request is over. The decisions still hold, and more can be
-// pinned, but once all holds are released nothing is counted any more. Later
-// calls do nothing.
+// Fail marks the request of an open trail as failed. Close counts it, for the agent report.
+func (t *Trail) Fail() {
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.failed = t.activity != nil
+}
+
+// Close ends the request. The decisions remain valid, and [Trail.Pin] can still add some. After
+// all holds are released, the trail counts nothing. Further calls do nothing.
 func (t *Trail) Close() {
 	if t == nil {
 		return
@@ -208,14 +219,18 @@ func (t *Trail) Close() {
 			t.activity.Counter(d.Channel).Took(took)
 		}
 	}
+	if !t.ended && t.failed {
+		for _, d := range t.state.Load().decisions {
+			t.activity.Counter(d.Channel).Failed(d.Color)
+		}
+	}
 	t.ended = true
 	t.settle()
 }
 
-// Hold keeps an open trail counted as under way beyond Close, until release is
-// called, for work that the request leaves behind and that must not be cut by a
-// restart. On a trail that is not open it does nothing. Later calls of release
-// do nothing.
+// Hold keeps an open trail in flight after Close until release is called. Use it for work that
+// outlives the request and that a restart must not interrupt. If the trail is not open, Hold does
+// nothing. Further calls of release do nothing.
 func (t *Trail) Hold() (release func()) {
 	if t == nil {
 		return func() {}
@@ -234,7 +249,7 @@ func (t *Trail) Hold() (release func()) {
 	})
 }
 
-// settle ends the counting once nothing is under way any more.
+// settle ends the counting when the trail is closed and no holds remain.
 func (t *Trail) settle() {
 	if !t.ended || t.holds > 0 || t.activity == nil {
 		return
@@ -258,8 +273,8 @@ func (t *Trail) Ended() bool {
 	return t.ended
 }
 
-// publish makes ds, which lie in memory of t's own, the first state. An empty
-// text is rendered.
+// publish sets ds as the first state. ds must be stored in the memory of t. If text is empty,
+// publish creates it.
 func (t *Trail) publish(ds []sdk.Decision, text string) {
 	slices.SortFunc(ds, byChannel)
 	if text == "" {

@@ -14,7 +14,7 @@ func decision(channel string, color sdk.Color) sdk.Decision {
 	return sdk.Decision{Channel: channel, Color: color, From: color, Reason: sdk.Late, Revision: 3}
 }
 
-// counts returns what is under way and was started, in a channel and colour.
+// counts returns the numbers of in-flight and started requests for a channel and colour.
 func counts(tracer *tracing.Tracer, channel string, color sdk.Color) [2]int64 {
 	c := tracer.Client().Activity().Counter(channel)
 	return [2]int64{c.InFlight(color), c.Starts(color)}
@@ -102,7 +102,7 @@ func TestHoldOutlivesTheRequest(t *testing.T) {
 	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
 	ctx, cancel := context.WithCancel(t.Context())
 	ctx, trail := tracer.Start(ctx, nil)
-	trail.Hold()() // not open: nothing to hold
+	trail.Hold()() // not open: no effect
 	trail.Open(tracer.Client().Activity())
 	first, second := trail.Hold(), trail.Hold()
 	detached := tracing.Detach(ctx)
@@ -159,7 +159,7 @@ func wantInFlight(t *testing.T, tracer *tracing.Tracer, channel string) {
 	}
 }
 
-// Pins that race with Open, Hold and Close never leave a count behind.
+// If Pin runs concurrently with Open, Hold and Close, no request stays counted as in flight.
 func TestCloseConcurrentSafe(t *testing.T) {
 	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
 	for range 100 {
@@ -192,7 +192,7 @@ func TestTextValue(t *testing.T) {
 			t.Errorf("TextValue() = %v, want %q", got, trail.Text())
 		}
 		wantAllocs(t, "TextValue", 0, func() { _ = trail.TextValue() })
-		trail.Pin(decision("stock", sdk.Blue)) // another text
+		trail.Pin(decision("stock", sdk.Blue)) // changes the text
 	}
 	var none *tracing.Trail
 	if got := none.TextValue(); got != "" {

@@ -13,27 +13,27 @@ type transportOption func(*transportConfig)
 func (f transportOption) applyTransport(c *transportConfig) { f(c) }
 
 type transportConfig struct {
-	inside func(host string) bool // nil: all hosts are
+	inside func(host string) bool // nil: all hosts belong to the mesh
 }
 
-// WithMesh says which hosts belong to the estate; requests to others leave
-// without any decision. f gets the host of the URL without its port and is called
-// concurrently. The default takes every host to be inside, as no rule can tell
-// that by a name: set this, or [WithoutMesh], on a client that calls others.
+// WithMesh defines which hosts belong to the mesh. Requests to other hosts are sent without any
+// decisions. f receives the host of the URL without its port and is called concurrently. By
+// default, all hosts belong to the mesh, because a name does not show that. For a client that
+// calls external hosts, use this option or [WithoutMesh].
 func WithMesh(f func(host string) bool) TransportOption {
 	return transportOption(func(c *transportConfig) { c.inside = f })
 }
 
-// WithoutMesh says that all hosts are outside: nothing leaves.
+// WithoutMesh treats all hosts as external: requests are sent without decisions.
 func WithoutMesh() TransportOption {
 	return WithMesh(func(string) bool { return false })
 }
 
-// Transport returns a transport that sends the trail of each request's context
-// along: as the header [Key], and as a member of the baggage header, whose other
-// members are kept. A request in a lane also tells it in the header that the rules name
-// for it ([sdk.Rules.LaneHeader]), for proxies on the way. Requests to hosts outside the
-// mesh leave without all of them. A nil base is [http.DefaultTransport].
+// Transport returns a transport that sends the trail in the context of each request. It sets the
+// header [Key] and a member of the baggage header; other baggage members stay. For a request in a
+// lane, it also sets the header that the rules define for lanes ([sdk.Rules.LaneHeader]), for
+// proxies that route by it. Requests to hosts outside of the mesh get none of these. A nil base
+// is [http.DefaultTransport].
 func (t *Tracer) Transport(base http.RoundTripper, opts ...TransportOption) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport
@@ -68,12 +68,12 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 			header[lane] = []string{trail.Lane()}
 		}
 		ctx := r.Context()
-		if member := FromBaggage(ctx); member != "" && member != text { // a propagator below would send it
+		if member := FromBaggage(ctx); member != "" && member != text { // otherwise an inner propagator would send the old member
 			ctx = ContextWithBaggage(ctx, text)
 		}
 		r = r.WithContext(ctx)
 		r.Header = header
-	case r.Header[headerKey] != nil: // copied from another request: not of this one
+	case r.Header[headerKey] != nil: // copied from another request
 		header := maps.Clone(r.Header)
 		delete(header, headerKey)
 		r = r.WithContext(r.Context())
@@ -82,13 +82,13 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.base.RoundTrip(r)
 }
 
-// laneHeader is the key of the header for lanes; "" if there is none.
+// laneHeader returns the key of the lane header; "" if there is none.
 func (t *transport) laneHeader() string {
 	return http.CanonicalHeaderKey(t.tracer.client.Rules().LaneHeader())
 }
 
-// strip returns the request without anything that a transport or propagator
-// below could send, and without the header for lanes.
+// strip returns the request without the lane header and without any decisions that an inner
+// transport or propagator could send.
 func strip(r *http.Request, lane string) *http.Request {
 	ctx := withoutBaggage(r.Context())
 	if FromContext(ctx) != nil {
@@ -106,7 +106,7 @@ func strip(r *http.Request, lane string) *http.Request {
 	return r
 }
 
-// CloseIdleConnections closes those of the base transport.
+// CloseIdleConnections closes the idle connections of the base transport.
 func (t *transport) CloseIdleConnections() {
 	if c, ok := t.base.(interface{ CloseIdleConnections() }); ok {
 		c.CloseIdleConnections()

@@ -15,9 +15,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// The corpus has texts as version 1 wrote them, with what they mean (v1), and texts
-// as a later version may write them (later). Rule documents and agent reports are
-// read by the tests of sdk and sdk/nacos.
+// The corpus contains texts of version 1 with their meaning (v1), and texts that a later version
+// may write (later). The tests of sdk and sdk/nacos read rule documents and agent reports.
 const corpus = "testdata/wire"
 
 // trailCase is one line of trail.txt.
@@ -45,7 +44,7 @@ func trailCases(t *testing.T, folder string) []trailCase {
 	return cases
 }
 
-// say writes what Parse returned as the table does.
+// say formats the result of Parse like the table.
 func say(seed sdk.Seed, hasSeed bool, ds []sdk.Decision, err error) trailCase {
 	c := trailCase{seed: "-", decisions: "-", err: "-"}
 	if err != nil {
@@ -82,7 +81,8 @@ func TestWireTrails(t *testing.T) {
 				if got != want {
 					t.Errorf("got  %+v\nwant %+v", got, want)
 				}
-				// Today's text for the same values is the very text that version 1 reads.
+				// For the same values, the current version must write exactly the text that
+				// version 1 reads.
 				if err == nil && hasSeed {
 					if text := string(tracing.Append(nil, tracing.LaneOf(want.text), seed, ds)); text != want.text {
 						t.Errorf("written as %q, want %q", text, want.text)
@@ -93,8 +93,8 @@ func TestWireTrails(t *testing.T) {
 	}
 }
 
-// What a later version writes is as if it were not there: the request goes on, a
-// decision is made anew, and the text is counted.
+// A text of a later version is treated as missing: the request continues, this process decides it
+// again, and the text is counted.
 func TestWireLaterTrailsAreIgnored(t *testing.T) {
 	for _, c := range trailCases(t, "later") {
 		t.Run(c.name, func(t *testing.T) {
@@ -114,8 +114,8 @@ func TestWireLaterTrailsAreIgnored(t *testing.T) {
 	}
 }
 
-// TestWireCorpusIsFrozen fails when a file of version 1 was changed or removed:
-// processes that write it are still out there. Adding a file adds a line.
+// TestWireCorpusIsFrozen fails if a file of version 1 was changed or removed, because processes
+// of version 1 are still in use. For a new file, add a line to the list.
 func TestWireCorpusIsFrozen(t *testing.T) {
 	list, err := os.ReadFile(filepath.Join(corpus, "v1.sha256"))
 	if err != nil {

@@ -1,8 +1,9 @@
-// Package freeport gives tests TCP ports at which nobody else will listen.
+// Package freeport provides TCP ports for tests. On Linux, no other process gets the same port by
+// chance.
 //
-// A test that listens at port 0, closes and hands the number on has it for itself
-// only until somebody else asks for any port. On a machine that runs many tests at
-// once this happens, and then a caller talks to a stranger.
+// A test could also listen at port 0, close the listener and use the port number. However, another
+// process may then get the same port before the test uses it. On a machine that runs many tests at
+// the same time this happens, and a client then talks to the wrong server.
 package freeport
 
 import (
@@ -11,9 +12,9 @@ import (
 	"testing"
 )
 
-// New returns a port of the loopback interface at which nobody listens. On Linux it
-// is held until the test ends: a server may listen there, here or in another
-// process, and nobody else is given it.
+// New returns a free port of the loopback interface. On Linux, the port is reserved until the test
+// ends: a server may listen there, in this or another process, but the kernel does not give the
+// port to a process that asks for any free port.
 func New(t testing.TB) int {
 	t.Helper()
 	port, release, err := hold()
@@ -24,7 +25,7 @@ func New(t testing.TB) int {
 	return port
 }
 
-// Addr is the address of a [New] port.
+// Addr returns the address of a [New] port.
 func Addr(t testing.TB) string {
 	t.Helper()
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(New(t)))

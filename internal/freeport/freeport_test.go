@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// A server may listen where the test says, however it names the address, and again
-// after a restart.
+// A server can listen at the port with any form of the address, and again after a restart.
 func TestServerListens(t *testing.T) {
 	addr := Addr(t)
 	_, port, _ := net.SplitHostPort(addr)
@@ -25,7 +24,7 @@ func TestServerListens(t *testing.T) {
 	}
 }
 
-// A server that chooses its port itself takes none that a test has for another one.
+// A server that chooses its own port does not get one that a test has reserved.
 func TestPairLeavesHeldPorts(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("ports are held on Linux only")
@@ -49,8 +48,8 @@ func TestPairLeavesHeldPorts(t *testing.T) {
 	}
 }
 
-// Who asks for any port gets another one: of 2,000 ports a few would be among 500
-// that are free again.
+// A process that asks for any port gets another one. If the ports were not reserved, a few of the
+// 500 would be among 2,000 new ones.
 func TestNobodyElseIsGivenIt(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("ports are held on Linux only")

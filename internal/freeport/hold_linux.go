@@ -7,10 +7,9 @@ import (
 	"syscall"
 )
 
-// hold binds any port of the loopback interface until release is called. The
-// socket does not listen: as both allow the address to be used again, a server may
-// bind the port too. The kernel gives it to nobody who asks for any port, and no
-// connection leaves from it.
+// hold binds a free port of the loopback interface until release is called. The socket does not
+// listen. Both sockets set SO_REUSEADDR, so a server can bind the same port. The kernel does not
+// give the port to a process that asks for any free port, and uses it for no outgoing connection.
 func hold() (port int, release func(), err error) {
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -42,7 +41,7 @@ func bind(fd int) (int, error) {
 	return address.Port, nil
 }
 
-// refuseShared makes a bind fail where somebody holds the port without listening.
+// refuseShared makes a bind fail if another socket holds the port without listening.
 func refuseShared(_, _ string, c syscall.RawConn) error {
 	var err error
 	control := c.Control(func(fd uintptr) { err = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 0) })

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// hold finds a port that is free now: other systems do not let a server share a
-// port that is held for it.
+// hold returns a port that is free now. It does not reserve the port, because other systems do not
+// let a server share a reserved port.
 func hold() (port int, release func(), err error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -17,5 +17,5 @@ func hold() (port int, release func(), err error) {
 	return l.Addr().(*net.TCPAddr).Port, func() {}, l.Close()
 }
 
-// refuseShared does nothing: nobody holds a port here.
+// refuseShared does nothing, because no port is reserved here.
 func refuseShared(string, string, syscall.RawConn) error { return nil }

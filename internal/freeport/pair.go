@@ -8,12 +8,12 @@ import (
 	"strconv"
 )
 
-// pairTries bounds the search for a pair.
+// pairTries limits the search for a pair.
 const pairTries = 100
 
-// ListenPair listens at two free ports of the loopback interface with this distance,
-// as clients of Nacos expect them. Neither is a [New] port of somebody else, although
-// nobody may listen there yet.
+// ListenPair listens at two free ports of the loopback interface with the given distance, which
+// clients of Nacos expect. It never uses a [New] port of another test, even if no server listens
+// there yet.
 func ListenPair(distance int) (low, high net.Listener, err error) {
 	alone := net.ListenConfig{Control: refuseShared}
 	for range pairTries {

@@ -1,4 +1,4 @@
-// Package pause waits, for no longer than a context stands.
+// Package pause waits for a time or a change, but no longer than until a context ends.
 package pause
 
 import (
@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// For waits for some time, and reports whether ctx still stands. A time that is over
-// already is not waited for.
+// For waits for the time d. It returns false if ctx ends first. If d is not above 0, it returns at
+// once.
 func For(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
 		return ctx.Err() == nil
@@ -22,7 +22,7 @@ func For(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Until waits for a change, for some time at most if limit is not 0.
+// Until waits for a change. If limit is not 0, it waits no longer than this.
 func Until(ctx context.Context, change <-chan struct{}, limit time.Duration) {
 	var late <-chan time.Time
 	if limit != 0 {

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// Classes are what a user agent can be.
+// Classes are the classes of user agents.
 var Classes = []string{"mobile", "tablet", "desktop", "bot", "program"}
 
-// agents are the classes asked for, by their place in [Classes]. Libraries for user
-// agents tell makers and versions, too, and allocate for it; the class follows from a
-// few words that browsers agree on.
+// agents contains the accepted classes, in the order of [Classes]. Libraries for user agents also
+// detect vendors and versions, but allocate memory. A few words that all browsers use are enough
+// to find the class.
 type agents [5]bool
 
 func (a agents) ask(v string) Answer {

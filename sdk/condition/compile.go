@@ -4,13 +4,13 @@ import (
 	"time"
 )
 
-// Compiler compiles the conditions of one document. They share what is read of a
-// request, so each attribute is asked for once, however many conditions look at it.
+// Compiler compiles the conditions of one document. The conditions share the attributes of a
+// request, so each attribute is read only once.
 type Compiler struct {
-	// Salt is what percentages are drawn by. Equal salts choose the same values,
-	// different ones have nothing to do with each other.
+	// Salt is hashed with values to select percentages. Equal salts select the same values;
+	// different salts select independently.
 	Salt string
-	// Lists finds a list by its name; nil: it is not there.
+	// Lists returns the list with the name, or nil if it does not exist.
 	Lists func(name string) *List
 
 	slots map[string]int
@@ -23,7 +23,8 @@ func (c *Compiler) list(name string) *List {
 	return c.Lists(name)
 }
 
-// slot is where the value of an attribute is kept; -1 if there is no room.
+// slot returns the index at which the value of an attribute is cached, or -1 if the cache is
+// full.
 func (c *Compiler) slot(attribute string) int {
 	if i, ok := c.slots[attribute]; ok {
 		return i
@@ -38,33 +39,34 @@ func (c *Compiler) slot(attribute string) int {
 	return len(c.slots) - 1
 }
 
-// Attribute makes something to read one attribute by, which is shared with conditions.
+// Attribute returns a handle to read an attribute. It shares the cached value with conditions.
 func (c *Compiler) Attribute(name string) Attribute { return Attribute{name, c.slot(name)} }
 
-// Attribute is one that compiled conditions read.
+// Attribute is a handle to read an attribute of a request; see [Compiler.Attribute].
 type Attribute struct {
 	name string
 	slot int
 }
 
-// maxSlots is how many attributes are kept of a request. Others are asked for each time.
+// maxSlots is the number of cached attributes per request. Further attributes are read each time.
 const maxSlots = 12
 
-// Request is what conditions are held against.
+// Request provides the data of a request that conditions check.
 type Request struct {
-	// Attributes finds an attribute by its name; nil: there is none.
+	// Attributes returns the attribute with the name; nil: the request has none.
 	Attributes func(name string) (value string, ok bool)
-	Seed       uint32           // for chance
-	Now        func() time.Time // for times; nil: not known
+	Seed       uint32           // for conditions with a chance
+	Now        func() time.Time // for conditions with a time; nil: the time is unknown
 }
 
-// Values keeps what the conditions of one [Compiler] have read of one request. Begin
-// with the zero value. (It is no part of Request so that a request can be on the stack.)
+// Values caches the attributes that the conditions of one [Compiler] have read from one request.
+// Start with the zero value. Values is not part of Request, so that a Request can stay on the
+// stack.
 type Values struct{ slots [maxSlots]slot }
 
 type slot struct {
 	value string
-	state uint8 // of below
+	state uint8 // one of the constants below
 }
 
 const (
@@ -73,7 +75,7 @@ const (
 	missing
 )
 
-// Read returns an attribute of the request.
+// Read returns an attribute of the request and caches it.
 func (v *Values) Read(r *Request, a Attribute) (string, bool) {
 	if a.slot >= 0 && v.slots[a.slot].state != unread {
 		return v.slots[a.slot].value, v.slots[a.slot].state == found
@@ -103,19 +105,19 @@ const (
 	isTime
 )
 
-// Test is a compiled condition, or several that must all hold. It is immutable.
+// Test is a compiled condition, or several conditions that must all match. It is immutable.
 type Test struct {
 	kind      kind
 	attribute Attribute
 	leaf      leaf
 	kids      []Test
-	until     time.Time // when the list expires that is asked; zero: never
+	until     time.Time // expiry of the list that the test uses; zero: never
 	chance    hashed
 	hours     *hours
-	text      string // for people
+	text      string // for display
 }
 
-// Compile compiles conditions that must all hold; they are valid.
+// Compile compiles conditions that must all match. The conditions must be valid.
 func (c *Compiler) Compile(when []Condition) (Test, error) {
 	if len(when) == 1 {
 		return c.compile(&when[0])
@@ -162,8 +164,8 @@ func (c *Compiler) compile(q *Condition) (Test, error) {
 	return t, err
 }
 
-// Ask holds the test against a request. It allocates nothing, but for a value that is
-// no address where one is asked for, and a version of more than 31 characters.
+// Ask evaluates the test for a request. It does not allocate, except for a value that is not an
+// IP address although the condition needs one, and for a version of more than 31 characters.
 func (t *Test) Ask(r *Request, v *Values) Answer {
 	switch t.kind {
 	case isAll, isAny:
@@ -191,13 +193,13 @@ func (t *Test) Ask(r *Request, v *Values) Answer {
 	return t.leaf.ask(value)
 }
 
-// expired reports whether the test asks a list that has expired, which is as if it were
-// not there. So it is where nobody knows the time.
+// expired reports whether the test uses an expired list, which counts as missing. If the time is
+// unknown, a list with an expiry counts as expired.
 func (t *Test) expired(r *Request) bool {
 	return !t.until.IsZero() && (r.Now == nil || !r.Now().Before(t.until))
 }
 
-// askKids goes on until one settles the answer: a no for all of them, a yes for any.
+// askKids stops at the first decisive answer: no for all, yes for any.
 func (t *Test) askKids(r *Request, v *Values) Answer {
 	settles, result := No, Yes
 	if t.kind == isAny {
@@ -214,7 +216,7 @@ func (t *Test) askKids(r *Request, v *Values) Answer {
 	return result
 }
 
-// point puts a request on the line of percentages.
+// point returns the position of a request on the scale of percentages.
 func (h hashed) point(seed uint32) uint32 {
 	x := uint64(seed)<<32 | uint64(h.salt) // the finalizer of SplitMix64
 	x += 0x9e3779b97f4a7c15
@@ -223,18 +225,18 @@ func (h hashed) point(seed uint32) uint32 {
 	return uint32((x ^ x>>31) >> 32 * Points >> 32)
 }
 
-// Line is one condition with its answer, for people.
+// Line is the result of one condition, for display.
 type Line struct {
 	Depth     int    `json:"depth"`
 	Text      string `json:"text"`
 	Attribute string `json:"attribute,omitempty"`
-	Value     string `json:"value,omitempty"` // what the request has
+	Value     string `json:"value,omitempty"` // value of the request
 	Found     bool   `json:"found"`
 	Answer    string `json:"answer"`
 }
 
-// Explain holds every condition of the test against a request, also where an earlier
-// one has settled the answer.
+// Explain evaluates every condition of the test for a request, even if an earlier condition has
+// decided the result.
 func (t *Test) Explain(r *Request) []Line { return t.explain(r, &Values{}, 0, nil) }
 
 func (t *Test) explain(r *Request, v *Values, depth int, into []Line) []Line {

@@ -6,24 +6,24 @@ import (
 	"strings"
 )
 
-// Condition is one question about a request. Exactly one of its fields is set, beside
-// Attribute, which all have that ask for a value. Percentages have two decimals.
+// Condition is one condition on a request. Exactly one field must be set, in addition to
+// Attribute, which is required for all conditions on a value. Percentages have two decimals.
 type Condition struct {
 	Attribute string `yaml:"attribute,omitempty" json:"attribute,omitempty"`
 
 	In          []string `yaml:"in,flow,omitempty" json:"in,omitempty"`
-	List        string   `yaml:"list,omitempty" json:"list,omitempty"` // the name of a [List]
+	List        string   `yaml:"list,omitempty" json:"list,omitempty"` // name of a [List]
 	Prefix      string   `yaml:"prefix,omitempty" json:"prefix,omitempty"`
 	Glob        string   `yaml:"glob,omitempty" json:"glob,omitempty"`
 	Match       string   `yaml:"match,omitempty" json:"match,omitempty"`
 	Number      *Between `yaml:"number,flow,omitempty" json:"number,omitempty"`
-	Version     *Between `yaml:"version,flow,omitempty" json:"version,omitempty"` // semantic; v, minor and patch may be missing
-	Network     []string `yaml:"network,flow,omitempty" json:"network,omitempty"` // as 10.0.0.0/8
+	Version     *Between `yaml:"version,flow,omitempty" json:"version,omitempty"` // semantic version; the leading v, minor and patch are optional
+	Network     []string `yaml:"network,flow,omitempty" json:"network,omitempty"` // such as 10.0.0.0/8
 	Agent       []string `yaml:"agent,flow,omitempty" json:"agent,omitempty"`     // mobile, tablet, desktop, bot or program
-	Percent     float64  `yaml:"percent,omitempty" json:"percent,omitempty"`
+	Percent     float64  `yaml:"percent,omitempty" json:"percent,omitempty" input:"percent"`
 	Thousandths int      `yaml:"thousandths,omitempty" json:"thousandths,omitempty"`
 
-	Chance float64 `yaml:"chance,omitempty" json:"chance,omitempty"` // percent
+	Chance float64 `yaml:"chance,omitempty" json:"chance,omitempty" input:"percent"` // percent
 	Time   *Window `yaml:"time,flow,omitempty" json:"time,omitempty"`
 
 	All []Condition `yaml:"all,omitempty" json:"all,omitempty"`
@@ -31,14 +31,13 @@ type Condition struct {
 	Not *Condition  `yaml:"not,omitempty" json:"not,omitempty"`
 }
 
-// Between bounds a value: not less than From, and less than Below. One of them may be
-// left out.
+// Between is a range: From ≤ value < Below. One of the two limits may be missing.
 type Between struct {
 	From  string `yaml:"from,omitempty" json:"from,omitempty"`
 	Below string `yaml:"below,omitempty" json:"below,omitempty"`
 }
 
-// String says what is asked.
+// String returns a readable form of the range.
 func (b *Between) String() string {
 	if b == nil {
 		return ""
@@ -55,14 +54,14 @@ func prefixed(what, text string) string {
 
 func empty(s string) bool { return s == "" }
 
-// question is one of the fields of a condition.
+// question describes one of the fields of a condition.
 type question struct {
 	name  string
-	value string // for people
-	asks  bool   // for the value of an attribute
+	value string // for display
+	asks  bool   // needs the value of an attribute
 }
 
-// questions are the fields that are set.
+// questions returns the fields that are set.
 func (c *Condition) questions() (set []question) {
 	for _, q := range []struct {
 		question
@@ -92,7 +91,7 @@ func (c *Condition) questions() (set []question) {
 	return set
 }
 
-// shown is how many values of a list are printed.
+// shown is how many values of a long list are displayed.
 const shown = 5
 
 func list(values []string) string {
@@ -102,7 +101,7 @@ func list(values []string) string {
 	return strings.Join(values, ", ")
 }
 
-// String says what is asked.
+// String returns a readable form of the condition.
 func (c Condition) String() string {
 	set := c.questions()
 	if len(set) == 0 {
@@ -111,7 +110,7 @@ func (c Condition) String() string {
 	return strings.TrimSpace(c.Attribute + " " + set[0].value)
 }
 
-// below are the conditions that c is made of, with the names of their fields.
+// below calls each for the direct parts of c, with the names of their fields.
 func (c *Condition) below(each func(field string, kid *Condition)) {
 	for i := range c.All {
 		each(fmt.Sprintf("all[%d]", i), &c.All[i])
@@ -124,7 +123,7 @@ func (c *Condition) below(each func(field string, kid *Condition)) {
 	}
 }
 
-// Walk calls f for c and all that it is made of.
+// Walk calls f for c and for all conditions inside it.
 func (c *Condition) Walk(f func(*Condition)) {
 	f(c)
 	c.below(func(_ string, kid *Condition) { kid.Walk(f) })
@@ -162,13 +161,13 @@ func clone[T any](p *T) *T {
 	return &v
 }
 
-// Report is told what is wrong, and with which field, such as any[1].network.
+// Report receives an error and the field that it concerns, such as any[1].network.
 type Report func(field string, err error)
 
-// maxDepth bounds how deep conditions may be nested.
+// maxDepth is the maximum nesting depth of conditions.
 const maxDepth = 8
 
-// Validate reports everything that is wrong with a condition.
+// Validate passes all errors in the condition to report.
 func (c *Condition) Validate(report Report) { c.validate("", 0, report) }
 
 func (c *Condition) validate(at string, depth int, report Report) {

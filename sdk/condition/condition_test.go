@@ -9,7 +9,7 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// read parses one condition as it stands in a document.
+// read parses one condition from YAML.
 func read(t testing.TB, text string) Condition {
 	t.Helper()
 	var c Condition
@@ -19,7 +19,7 @@ func read(t testing.TB, text string) Condition {
 	return c
 }
 
-// problems are what Validate says, one a line.
+// problems returns the errors of Validate, one per line.
 func problems(c Condition) string {
 	var all []string
 	c.Validate(func(field string, err error) { all = append(all, field+": "+err.Error()) })
@@ -46,7 +46,7 @@ func compile(t testing.TB, salt string, when ...Condition) Test {
 	return test
 }
 
-// request has what stands in pairs of name and value.
+// request returns a request with attributes, given as pairs of name and value.
 func request(kv ...string) *Request {
 	return &Request{Attributes: func(name string) (string, bool) {
 		for i := 0; i < len(kv); i += 2 {
@@ -126,7 +126,7 @@ func TestTime(t *testing.T) {
 			t.Errorf("%s: %v, want %v", at, got, want)
 		}
 	}
-	weekend.Time.Zone = "Nowhere/Land" // a machine without the zone still reads the document
+	weekend.Time.Zone = "Nowhere/Land" // a machine without the zone still accepts the document
 	test = compile(t, "", weekend)
 	if got := test.Ask(&Request{Now: time.Now}, &Values{}); got != Unknown || problems(weekend) != "" || weekend.Time.Validate() == nil {
 		t.Errorf("unknown zone: %v, %q, want unknown, and an error of the window only", got, problems(weekend))
@@ -182,7 +182,7 @@ func TestExplain(t *testing.T) {
 	}
 }
 
-// TestAttributeIsReadOnce: what two rules ask for is asked of the request once.
+// TestAttributeIsReadOnce: two rules with the same attribute read it from the request only once.
 func TestAttributeIsReadOnce(t *testing.T) {
 	c := &Compiler{}
 	a, errA := c.Compile([]Condition{{Attribute: "a", In: []string{"x"}}})
@@ -203,7 +203,7 @@ func TestAttributeIsReadOnce(t *testing.T) {
 	}
 }
 
-// A list that has expired matches nobody, and nobody is outside of it either.
+// An expired list matches no request, and the negated condition does not match either.
 func TestExpiredList(t *testing.T) {
 	in, out := read(t, "{attribute: a, list: guests}"), read(t, "{not: {attribute: a, list: guests}}")
 	for _, tt := range []struct {
@@ -236,7 +236,7 @@ func TestNoAllocations(t *testing.T) {
 	} {
 		many = append(many, read(t, text))
 	}
-	all := compile(t, "", Condition{Any: []Condition{{Not: &Condition{All: many}}}}) // asks every one that does not settle it
+	all := compile(t, "", Condition{Any: []Condition{{Not: &Condition{All: many}}}}) // evaluates all conditions
 	attributes := request("a", "127.0.0.1", "v", "1.20.0-beta.20260101+build", "n", "12.5").Attributes
 	for i := range many {
 		one := compile(t, "", many[i])

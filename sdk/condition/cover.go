@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Implies reports whether every request that meets all of these conditions meets all
-// of the others, too. It knows the common cases, and says no where it cannot tell.
+// Implies reports whether every request that matches all of these conditions also matches all of
+// the others. It handles the common cases and returns false if it cannot decide.
 func Implies(these, others []Condition) bool {
 	return implies(&Condition{All: these}, &Condition{All: others})
 }
@@ -42,11 +42,11 @@ func implies(b, a *Condition) bool {
 
 func sameAttributes(a, b *Condition) bool { return a.Attribute != "" && a.Attribute == b.Attribute }
 
-// impliesValue compares two questions for the value of one attribute.
+// impliesValue compares two conditions on the same attribute.
 func impliesValue(b, a *Condition) bool {
 	switch {
-	case a.Percent != 0: // each rule draws by a salt of its own
-		return a.Percent == 100
+	case a.Percent != 0: // each rule uses its own salt
+		return a.Percent == 100 && !matchesEmpty(b)
 	case a.List != "":
 		return a.List == b.List
 	case len(b.In) > 0:
@@ -72,14 +72,23 @@ func impliesValue(b, a *Condition) bool {
 	return reflect.DeepEqual(a, b)
 }
 
+// matchesEmpty reports whether an empty value can match a condition on one attribute.
+func matchesEmpty(c *Condition) bool {
+	if c.List != "" || c.Percent != 0 {
+		return false
+	}
+	yes, ok := count(c, []string{""})
+	return !ok || yes > 0
+}
+
 func inNetwork(inner, outer string) bool {
 	i, errI := netip.ParsePrefix(inner)
 	o, errO := netip.ParsePrefix(outer)
 	return errI == nil && errO == nil && o.Contains(i.Addr()) && i.Bits() >= o.Bits()
 }
 
-// count returns how many of the values have the answer yes; ok is false where that
-// cannot be told.
+// count returns how many of the values match the condition; ok is false if this cannot be
+// decided.
 func count(c *Condition, values []string) (yes int, ok bool) {
 	l, err := (&Compiler{}).leaf(c)
 	if err != nil || l == nil || c.List != "" || c.Percent != 0 {
@@ -93,8 +102,8 @@ func count(c *Condition, values []string) (yes int, ok bool) {
 	return yes, true
 }
 
-// Never says why no request can meet all of these conditions; "" if one may, as far
-// as can be told.
+// Never returns the reason why no request can match all of these conditions. It returns "" if a
+// request may match, or if Never cannot decide.
 func Never(when []Condition) string {
 	var flat []*Condition
 	for i := range when {
@@ -113,7 +122,7 @@ func Never(when []Condition) string {
 	return ""
 }
 
-// conjuncts are the conditions that all hold where c does.
+// conjuncts returns the conditions that must all match if c matches.
 func conjuncts(c *Condition, into []*Condition) []*Condition {
 	if len(c.All) == 0 {
 		return append(into, c)
@@ -124,7 +133,7 @@ func conjuncts(c *Condition, into []*Condition) []*Condition {
 	return into
 }
 
-// excludes reports whether a does not hold where b does.
+// excludes reports whether a never matches a request that matches b.
 func excludes(a, b *Condition) bool {
 	if a.Not != nil {
 		return implies(b, a.Not)

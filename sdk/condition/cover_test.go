@@ -23,8 +23,14 @@ func TestImplies(t *testing.T) {
 		{"{attribute: a, number: {from: 5, below: 6}}", "{attribute: a, number: {from: 5}}", true},
 		{"{attribute: a, network: [10.1.0.0/16]}", "{attribute: a, network: [10.0.0.0/8]}", true},
 		{"{attribute: a, thousandths: 30}", "{attribute: a, thousandths: 50}", true},
-		{"{attribute: a, percent: 10}", "{attribute: a, percent: 20}", false}, // other rules draw others
+		{"{attribute: a, percent: 10}", "{attribute: a, percent: 20}", false}, // each rule selects by its own salt
 		{"{attribute: a, in: [x]}", "{attribute: a, percent: 100}", true},
+		{"{attribute: a, in: ['']}", "{attribute: a, percent: 100}", false}, // an empty value has no place on the scale
+		{"{attribute: a, in: [x, '']}", "{attribute: a, percent: 100}", false},
+		{"{attribute: a, glob: '*'}", "{attribute: a, percent: 100}", false},
+		{"{attribute: a, glob: '?'}", "{attribute: a, percent: 100}", true},
+		{"{attribute: a, list: friends}", "{attribute: a, percent: 100}", true},
+		{"{attribute: a, percent: 10}", "{attribute: a, percent: 100}", true},
 		{"{chance: 10}", "{chance: 10}", false},
 		{"{attribute: a, in: [x]}", "{chance: 100}", true},
 		{"{attribute: a, list: friends}", "{attribute: a, list: friends}", true},
@@ -57,7 +63,7 @@ func TestNever(t *testing.T) {
 	}
 }
 
-// small draws conditions over few values, so that they meet each other.
+// small returns conditions over few values, so that they often overlap.
 func small(depth int) *rapid.Generator[Condition] {
 	return rapid.Custom(func(t *rapid.T) Condition {
 		kinds := 6
@@ -89,9 +95,9 @@ func small(depth int) *rapid.Generator[Condition] {
 	})
 }
 
-var universe = []string{"0", "1", "2", "10", "11", "20", "100", "x", "xy"}
+var universe = []string{"", "0", "1", "2", "10", "11", "20", "100", "x", "xy"}
 
-// TestImpliesAndNeverAreSound: what they say is true of every request.
+// TestImpliesAndNeverAreSound: the results are correct for every request.
 func TestImpliesAndNeverAreSound(t *testing.T) {
 	var requests []*Request
 	for _, a := range append(slices.Clip(universe), "absent") {
@@ -106,8 +112,7 @@ func TestImpliesAndNeverAreSound(t *testing.T) {
 			requests = append(requests, request(kv...))
 		}
 	}
-	// meets has a true for each request that meets the condition as one of a rule that
-	// draws by the salt.
+	// meets returns for each request whether it matches the condition in a rule with the salt.
 	meets := func(c Condition, salt string) []bool {
 		test, all := compile(t, salt, c), make([]bool, len(requests))
 		for i, r := range requests {
@@ -154,7 +159,7 @@ func TestImpliesAndNeverAreSound(t *testing.T) {
 	}
 }
 
-// FuzzCondition: whatever a document says, conditions are refused or can be asked.
+// FuzzCondition: any condition in a document is either rejected or can be evaluated.
 func FuzzCondition(f *testing.F) {
 	for _, text := range []string{"{attribute: a, in: [x]}", "{not: {attribute: a, match: '^1'}}", "{attribute: a, version: {from: 1.2}}", "{chance: 5}", "{attribute: a, glob: '[a-'}"} {
 		f.Add(text, "x")
@@ -172,7 +177,7 @@ func FuzzCondition(f *testing.F) {
 	})
 }
 
-// unmarshal turns a panic of the YAML reader into an error, as package sdk does.
+// unmarshal turns a panic of the YAML reader into an error, like package sdk.
 func unmarshal(text string, into *Condition) (err error) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -1,11 +1,11 @@
-// Package condition says whether a request is one of those that a rule is about, by
-// its attributes. Rules are compiled once, with a [Compiler]; to hold a request
-// against them allocates nothing.
+// Package condition checks whether a request matches the conditions of a rule, by the attributes
+// of the request. Conditions are compiled once with a [Compiler]. Evaluating them does not
+// allocate, with the exceptions listed at [Test.Ask].
 //
-//	{attribute: tenant, in: [t1, t2]}            one of these
-//	{attribute: tenant, list: friends}           in a list that is a document of its own
-//	{attribute: user-id, prefix: qa-}            begins with
-//	{attribute: host, glob: "*.example.com"}     as in path.Match
+//	{attribute: tenant, in: [t1, t2]}            one of these values
+//	{attribute: tenant, list: friends}           in a list that has its own document
+//	{attribute: user-id, prefix: qa-}            begins with qa-
+//	{attribute: host, glob: "*.example.com"}     pattern of path.Match
 //	{attribute: phone, match: "^1[3-9]"}         regular expression (RE2)
 //	{attribute: age, number: {from: 18, below: 65}}
 //	{attribute: app, version: {from: 2.3.0, below: 3.0.0}}
@@ -13,10 +13,10 @@
 //	{attribute: user-agent, agent: [mobile, tablet]}
 //	{attribute: user-id, percent: 12.5}          by a salted hash of the value
 //	{attribute: user-id, thousandths: 30}        exactly: value mod 1000 < 30
-//	{chance: 5}                                  of requests, by their seed
+//	{chance: 5}                                  5 % of requests, by their seed
 //	{time: {days: [sat, sun], from: "08:00", to: "20:00", zone: Asia/Shanghai}}
 //	{all: […]}, {any: […]}, {not: …}
 //
-// A request that lacks an attribute, or has something else there than what is asked
-// for, matches neither the condition nor its opposite: the answer is [Unknown].
+// If a request lacks an attribute, or the value has the wrong type, the request matches neither
+// the condition nor its negation: the answer is [Unknown].
 package condition

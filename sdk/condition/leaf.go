@@ -15,14 +15,14 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// Answer is what a condition says of a request.
+// Answer is the result of a condition for a request.
 type Answer uint8
 
 // The answers.
 const (
 	No Answer = iota
 	Yes
-	Unknown // the request lacks an attribute, or has something of another kind there
+	Unknown // the attribute is missing or has the wrong type
 )
 
 // String returns the answer's name.
@@ -35,11 +35,11 @@ func answer(yes bool) Answer {
 	return No
 }
 
-// leaf asks for one value.
+// leaf checks one value.
 type leaf interface{ ask(value string) Answer }
 
-// leaf compiles a question for a value; nil for one that asks for none. What cannot be
-// compiled, or could never be answered with yes, is an error.
+// leaf compiles a condition on a value. It returns nil for other conditions. It returns an error
+// if the condition is invalid or can never match.
 func (c *Compiler) leaf(q *Condition) (leaf, error) {
 	switch {
 	case len(q.In) > 0:
@@ -70,7 +70,7 @@ func (c *Compiler) leaf(q *Condition) (leaf, error) {
 		_, err := basisPoints(q.Chance)
 		return nil, err
 	case q.Time != nil:
-		_, err := q.Time.hours() // not every machine knows all zones, and all must read the document
+		_, err := q.Time.hours() // an unknown zone is no error: some machines lack zones, but all must accept the document
 		return nil, err
 	}
 	return nil, nil
@@ -83,14 +83,15 @@ func within(n, most int) error {
 	return nil
 }
 
-// Points is how many points the line has on which values are put by their hash.
+// Points is the number of positions on the scale to which values are hashed.
 const Points = 10_000
 
-// Point is where a value is on that line: murmur3 (32 bits) of the value, with the
-// same of the salt as its seed. It is a contract between versions.
+// Point returns the position of a value on this scale: the 32-bit murmur3 hash of the value, with
+// the hash of the salt as seed. It must never change, because processes of all versions must get
+// the same result.
 func Point(salt uint32, value string) uint32 { return murmur3.SeedStringSum32(salt, value) % Points }
 
-// Salt makes a salt of a text.
+// Salt returns the hash of a salt for [Point].
 func Salt(text string) uint32 { return murmur3.StringSum32(text) }
 
 func basisPoints(percent float64) (uint32, error) {
@@ -128,7 +129,7 @@ func (n thousandths) ask(v string) Answer {
 	return answer(rest < int(n))
 }
 
-// fewValues is up to how many values are compared one by one.
+// fewValues is the maximum number of values that are compared one by one.
 const fewValues = 8
 
 type oneOf []string
@@ -185,18 +186,19 @@ func newPattern(text string) (leaf, error) {
 	return pattern{re}, nil
 }
 
-// number is from ≤ value < below.
+// number matches from ≤ value < below.
 type number struct{ from, below float64 }
 
 func (n number) ask(v string) Answer {
-	if !isNumber(v) { // ParseFloat allocates its error
+	if !isNumber(v) { // ParseFloat would allocate an error
 		return Unknown
 	}
 	f, _ := strconv.ParseFloat(v, 64)
 	return answer(n.from <= f && f < n.below)
 }
 
-// isNumber reports whether v has digits with at most one point and a sign before them.
+// isNumber reports whether v consists of digits, with an optional minus sign and at most one
+// decimal point.
 func isNumber(v string) bool {
 	v = strings.TrimPrefix(v, "-")
 	digits, points := 0, 0
@@ -235,13 +237,14 @@ func newNumber(b *Between) (leaf, error) {
 	return n, nil
 }
 
-// version is from ≤ value < below, in the form of package semver; "" is no bound.
+// version matches from ≤ value < below. The limits have the form of package semver; "" means no
+// limit.
 type version struct{ from, below string }
 
 func (n version) ask(v string) Answer {
 	if v != "" && v[0] != 'v' {
-		v, _, _ = strings.Cut(v, "+") // what was built has no rank
-		v = "v" + v                   // on the stack, up to 32 bytes
+		v, _, _ = strings.Cut(v, "+") // build metadata does not affect the order
+		v = "v" + v                   // stays on the stack up to 32 bytes
 	}
 	if !semver.IsValid(v) {
 		return Unknown

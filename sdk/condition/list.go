@@ -10,59 +10,89 @@ import (
 	"regexp"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/twmb/murmur3"
 	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// Bounds of a list.
+// Limits of a list.
 const (
 	MaxIDs      = 2_000_000
-	MaxDocument = 8 << 20  // bytes; Nacos takes 10 MiB
-	maxText     = 64 << 20 // bytes, unpacked
+	MaxDocument = 8 << 20  // bytes; Nacos accepts 10 MiB
+	maxText     = 64 << 20 // bytes, uncompressed
 	maxID       = 256      // bytes
 )
 
-// APIVersion is the version of the documents of lists that this package writes.
+// APIVersion is the version of the list documents that this package writes.
 const APIVersion = "bluegreen/v1"
 
-// Problems that a list can have.
+// Errors of lists.
 var (
 	ErrTooLarge = errors.New("list is too large")
 	ErrList     = errors.New("invalid list")
 )
 
-// Header is what a list says of itself.
+// Header contains the metadata of a list.
 type Header struct {
 	APIVersion string    `yaml:"apiVersion" json:"apiVersion"`
 	Name       string    `yaml:"list" json:"list"`
-	Revision   int64     `yaml:"revision" json:"revision"`                  // grows by 1 with each publish
-	Owner      string    `yaml:"owner" json:"owner"`                        // who answers for it
-	Expires    time.Time `yaml:"expires,omitempty" json:"expires,omitzero"` // nobody is in it from then on
-	By         string    `yaml:"by,omitempty" json:"by,omitempty"`          // who has published it
-	IDs        int       `yaml:"ids" json:"ids"`                            // how many
+	Revision   int64     `yaml:"revision" json:"revision"`                  // increases by 1 with each publish
+	Owner      string    `yaml:"owner" json:"owner"`                        // person or team that is responsible for the list
+	Expires    time.Time `yaml:"expires,omitempty" json:"expires,omitzero"` // from this time on, the list counts as missing
+	By         string    `yaml:"by,omitempty" json:"by,omitempty"`          // name of the last publisher
+	IDs        int       `yaml:"ids" json:"ids"`                            // number of IDs
 }
 
-// List is a set of ids, such as of users or tenants. It is immutable. A million of ten
+// List is a set of IDs, for example of users or tenants. It is immutable. A million IDs of ten
 // characters take about 19 MB; see [List.Bytes].
 type List struct {
 	Header
-	text  string   // the ids, each with a line feed
-	table []uint32 // by hash: where an id begins in text, plus 1
+	text  string   // the IDs, each followed by a line feed
+	table []uint32 // hash table: position of an ID in text, plus 1
 }
 
 var name = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 
 func checkName(s string) error {
 	if !name.MatchString(s) {
-		return fmt.Errorf("bad name %q (want %s)", s, name)
+		return fmt.Errorf("bad name %q: %v (want %s)", s, value.FlawOf(s, name), name)
 	}
 	return nil
 }
 
-// NewList reads ids, one a line; empty lines and what follows a # are left out. The
-// error names the line. An id that stands twice counts once.
+// NewList parses IDs, one per line. It ignores empty lines, duplicates, and comments, which begin
+// with # at the beginning of a line or after white space. An ID cannot contain a #. An error contains
+// the line number.
 func NewList(h Header, ids string) (*List, error) {
+	if n := lineWithCutID(ids); n > 0 {
+		return nil, fmt.Errorf("%w: line %d: an id with a #; put a space before a comment", ErrList, n)
+	}
+	return newList(h, ids)
+}
+
+// lineWithCutID returns the number of the first line in which a # follows an ID without white space
+// in between; 0: there is none.
+func lineWithCutID(ids string) (n int) {
+	if !strings.Contains(ids, "#") {
+		return 0
+	}
+	for line := range strings.Lines(ids) {
+		n++
+		before, _, found := strings.Cut(line, "#")
+		if last, _ := utf8.DecodeLastRuneInString(before); found && before != "" && !unicode.IsSpace(last) {
+			return n
+		}
+	}
+	return 0
+}
+
+// newList is [NewList] for published documents. All versions cut an ID at its first #, so that all
+// processes have the same list.
+func newList(h Header, ids string) (*List, error) {
 	if err := checkName(h.Name); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrList, err)
 	}
@@ -104,7 +134,7 @@ func NewList(h Header, ids string) (*List, error) {
 	return l, nil
 }
 
-// find returns where an id is in the table, or would be.
+// find returns the index of an ID in the table, or the free index where it belongs.
 func (l *List) find(text, id string) uint32 {
 	mask := uint32(len(l.table) - 1)
 	for i := murmur3.StringSum32(id) & mask; ; i = (i + 1) & mask {
@@ -118,13 +148,21 @@ func (l *List) find(text, id string) uint32 {
 	}
 }
 
-// Has reports whether the list has an id. It is exact, and allocates nothing.
+// Has reports whether the list contains the ID. It is exact and does not allocate.
 func (l *List) Has(id string) bool { return id != "" && l.table[l.find(l.text, id)] != 0 }
 
-// Bytes is how much memory the list takes.
+// Equal reports whether two lists have the same metadata and the same IDs in the same order.
+func (l *List) Equal(other *List) bool {
+	a, b := l.Header, other.Header
+	sameEnd := a.Expires.Equal(b.Expires)
+	a.Expires, b.Expires = time.Time{}, time.Time{}
+	return sameEnd && a == b && l.text == other.text
+}
+
+// Bytes returns the memory size of the list.
 func (l *List) Bytes() int { return len(l.text) + 4*len(l.table) }
 
-// Each calls f for every id until it returns false.
+// Each calls f for every ID until f returns false.
 func (l *List) Each(f func(id string) bool) {
 	for line := range strings.Lines(l.text) {
 		if !f(line[:len(line)-1]) {
@@ -133,11 +171,11 @@ func (l *List) Each(f func(id string) bool) {
 	}
 }
 
-// separator stands between what a list says of itself and the ids.
+// separator separates the header from the IDs.
 const separator = "---\n"
 
-// Document renders the list for publishing: its header as YAML, then the ids, packed.
-// The error wraps [ErrTooLarge] if it is longer than [MaxDocument].
+// Document returns the list as a document for publishing: the header as YAML, followed by the
+// compressed IDs. The error wraps [ErrTooLarge] if the document is longer than [MaxDocument].
 func (l *List) Document() (string, error) {
 	h := l.Header
 	h.APIVersion = APIVersion
@@ -160,10 +198,10 @@ func (l *List) Document() (string, error) {
 	return b.String(), nil
 }
 
-// ParseList reads the document of a list.
+// ParseList parses the document of a list.
 func ParseList(doc string) (_ *List, err error) {
 	defer func() {
-		if p := recover(); p != nil { // of the YAML reader, which has some for odd input
+		if p := recover(); p != nil { // unusual input can make the YAML reader panic
 			err = fmt.Errorf("%w: %v", ErrList, p)
 		}
 	}()
@@ -189,5 +227,5 @@ func ParseList(doc string) (_ *List, err error) {
 	if _, err := io.Copy(&ids, io.LimitReader(unpack, maxText+1)); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrList, err)
 	}
-	return NewList(h, ids.String())
+	return newList(h, ids.String())
 }

@@ -41,7 +41,7 @@ func TestList(t *testing.T) {
 	}
 }
 
-// TestMillionIDs: a large list is exact, small, and asked without an allocation.
+// TestMillionIDs: a large list is exact and small, and lookups do not allocate.
 func TestMillionIDs(t *testing.T) {
 	const million = 1_000_000
 	var b strings.Builder
@@ -92,6 +92,9 @@ func TestListRefuses(t *testing.T) {
 	if _, err := NewList(Header{Name: "a"}, "x\n"+strings.Repeat("y", 300)); err == nil || !strings.Contains(err.Error(), "line 2") {
 		t.Errorf("long id: %v", err)
 	}
+	if _, err := NewList(Header{Name: "a"}, "# all\nann # the boss\nuser#1"); err == nil || !strings.Contains(err.Error(), "line 3: an id with a #") {
+		t.Errorf("id with a #: %v", err)
+	}
 	var b strings.Builder
 	for i := range MaxIDs + 1 {
 		b.WriteString(strconv.Itoa(i) + "\n")
@@ -106,7 +109,7 @@ func TestListRefuses(t *testing.T) {
 	}
 }
 
-// FuzzParseList: what is read can be written and read again.
+// FuzzParseList: a parsed list can be written and parsed again.
 func FuzzParseList(f *testing.F) {
 	l, err := NewList(Header{Name: "a", Revision: 1}, "x\ny")
 	if err != nil {

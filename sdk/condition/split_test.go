@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/murmur3"
 )
 
-// TestMurmur3 holds the hash to published vectors: processes of all versions, and
-// whoever computes a point by other means, must agree.
+// TestMurmur3 compares the hash with published test vectors: processes of all versions must get
+// the same result, and so must other programs that compute a point.
 func TestMurmur3(t *testing.T) {
 	for _, v := range []struct {
 		text string
@@ -31,8 +31,8 @@ func TestMurmur3(t *testing.T) {
 	}
 }
 
-// chiSquare is the probability that counts differ from what is expected by as much as
-// they do, or more, if only chance is at work (Wilson and Hilferty's approximation).
+// chiSquare returns the probability of a deviation of at least this size by chance (Wilson and
+// Hilferty's approximation).
 func chiSquare(counts []int, expected float64) float64 {
 	sum := 0.0
 	for _, n := range counts {
@@ -45,7 +45,7 @@ func chiSquare(counts []int, expected float64) float64 {
 
 const leastP = 0.001
 
-// TestSplitIsEven: values of many kinds, and requests, lie evenly on the line.
+// TestSplitIsEven: values of many kinds, and requests, are evenly distributed on the scale.
 func TestSplitIsEven(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	const n, cells = 200_000, 100
@@ -77,12 +77,12 @@ func TestSplitIsEven(t *testing.T) {
 	}
 }
 
-// TestChiSquare: the judge itself can say no, and knows a table's value.
+// TestChiSquare: the test itself can detect a deviation, and returns the value from a table.
 func TestChiSquare(t *testing.T) {
 	if p := chiSquare([]int{1100, 900}, 1000); p > leastP {
 		t.Errorf("1100 to 900: p = %g", p)
 	}
-	skewed := make([]int, 10) // a sum of 16.92 over 9 degrees of freedom is p = 0.05
+	skewed := make([]int, 10) // a sum of 16.92 with 9 degrees of freedom is p = 0.05
 	for i := range skewed {
 		skewed[i] = 100_000
 	}
@@ -93,7 +93,7 @@ func TestChiSquare(t *testing.T) {
 	}
 }
 
-// TestGrowthKeepsMembers: a greater percentage has all who were in the lesser.
+// TestGrowthKeepsMembers: a larger percentage contains all members of a smaller one.
 func TestGrowthKeepsMembers(t *testing.T) {
 	steps := []float64{0.5, 1, 5, 20, 40, 60, 80, 100}
 	tests := make([]Test, len(steps))
@@ -122,8 +122,8 @@ func TestGrowthKeepsMembers(t *testing.T) {
 	}
 }
 
-// TestSaltsAreIndependent: who is in a tenth by one salt is no more likely to be in a
-// tenth by another.
+// TestSaltsAreIndependent: the members of a 10 % group by one salt are not more likely to be in a
+// 10 % group by another salt.
 func TestSaltsAreIndependent(t *testing.T) {
 	const users, cells = 100_000, 10
 	counts := make([]int, cells*cells)

@@ -5,20 +5,21 @@ import (
 	"slices"
 	"strings"
 	"time"
+	_ "time/tzdata" // container images often lack time zone data, but rules must work there too
 )
 
-// Days are the names of days, by [time.Weekday].
+// Days contains the names of the days, indexed by [time.Weekday].
 var Days = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 
-// Window is a time of the day on some days of the week.
+// Window is a period of the day on some days of the week.
 type Window struct {
-	Days []string `yaml:"days,omitempty" json:"days,omitempty"` // mon … sun; empty: each
-	From string   `yaml:"from" json:"from"`                     // as 09:00
-	To   string   `yaml:"to" json:"to"`                         // as 17:30; before From: of the next day
-	Zone string   `yaml:"zone,omitempty" json:"zone,omitempty"` // as Asia/Shanghai; empty: UTC
+	Days []string `yaml:"days,omitempty" json:"days,omitempty"` // mon … sun; empty: every day
+	From string   `yaml:"from" json:"from"`                     // such as 09:00
+	To   string   `yaml:"to" json:"to"`                         // such as 17:30; if it is before From, the period ends on the next day
+	Zone string   `yaml:"zone,omitempty" json:"zone,omitempty"` // such as Asia/Shanghai; empty: UTC
 }
 
-// String says when it is.
+// String returns a readable form of the window.
 func (w *Window) String() string {
 	if w == nil {
 		return ""
@@ -33,14 +34,14 @@ func (w *Window) String() string {
 	return text
 }
 
-// hours are a window as it is asked.
+// hours is a compiled [Window].
 type hours struct {
-	zone     *time.Location // nil: this machine does not know it
+	zone     *time.Location // nil: this process does not know the zone
 	from, to int            // minutes of the day
 	days     [7]bool
 }
 
-// Validate says what is wrong with the window.
+// Validate returns an error if the window is invalid or this process does not know the time zone.
 func (w *Window) Validate() error {
 	_, err := w.hours()
 	if err == nil {
@@ -77,7 +78,7 @@ func (w *Window) hours() (*hours, error) {
 	return h, nil
 }
 
-// minutes reads a time of the day.
+// minutes parses a time of day.
 func minutes(text string) (int, error) {
 	t, err := time.Parse("15:04", text)
 	if err != nil {
@@ -86,7 +87,7 @@ func minutes(text string) (int, error) {
 	return t.Hour()*60 + t.Minute(), nil
 }
 
-// Contains reports whether a time is in the window; none is in one that is not valid.
+// Contains reports whether the window contains the time. An invalid window contains none.
 func (w *Window) Contains(t time.Time) bool {
 	h, err := w.hours()
 	return err == nil && h.contain(t) == Yes

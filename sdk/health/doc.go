@@ -1,16 +1,16 @@
-// Package health serves what a process's SDK knows of itself over HTTP:
+// Package health serves the SDK state of a process over HTTP:
 //
 //	/healthz  200 as long as the process answers
-//	/readyz   200 once it has rules and until it shuts down, else 503
-//	/state    the present [State] as JSON
+//	/readyz   200 from the first rules until the shutdown begins, otherwise 503
+//	/state    the current [State] as JSON
 //
-// Readiness is about this process alone. It does not say that the process's
-// colour serves: a drained process must be ready, else nothing could be deployed
-// on it. It does not fall when Nacos goes away: the process keeps its last good
-// rules, and taking it out of service would be worse.
+// Readiness describes only this process. It does not depend on the colour's share or stage: a
+// drained process must be ready, otherwise no new version could be deployed on its colour. The
+// process also stays ready when Nacos becomes unavailable: it keeps its last good rules, and
+// removing it from service would be worse.
 //
-// /state names services, channels, hosts and versions, and no secrets. Serve it
-// where probes and operators come in, not where users do.
+// /state contains services, channels, hosts and versions, but no secrets. Serve it on an address
+// for probes and operators, not for users.
 //
-// It is a package of its own because it links net/http, which sdk does not.
+// This is a separate package because it imports net/http, which package sdk does not.
 package health

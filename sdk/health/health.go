@@ -9,16 +9,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The paths, below where the handler is mounted.
+// The paths, relative to the path at which the handler is mounted.
 const (
 	PathAlive = "/healthz"
 	PathReady = "/readyz"
 	PathState = "/state"
 )
 
-// Handler serves the client's state. Mount it below a prefix with
-// [http.StripPrefix]. It answers GET and HEAD, and may be used concurrently, also
-// after the client was shut down.
+// Handler returns a handler that serves the client's state. To mount it at a prefix, use
+// [http.StripPrefix]. It answers GET and HEAD requests. It may be used concurrently, even after
+// the client has shut down.
 func Handler(client *sdk.Client) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+PathAlive, func(w http.ResponseWriter, _ *http.Request) { text(w, http.StatusOK, "alive") })
@@ -34,9 +34,9 @@ func Handler(client *sdk.Client) http.Handler {
 	return mux
 }
 
-// Ready reports whether the process has rules and is not shutting down, and says
-// why in a few words. Rules count wherever they come from: after the start timeout
-// a process follows the last good ones or assumes that no channel is active.
+// Ready reports whether the process has rules and is not shutting down, with a short reason. The
+// origin of the rules does not matter: after the start timeout, a process follows the last good
+// rules or assumes that no channel is active.
 func Ready(client *sdk.Client) (ok bool, why string) {
 	if client.State().Leaving {
 		return false, "shutting down"
@@ -65,7 +65,8 @@ func serveState(w http.ResponseWriter, client *sdk.Client) {
 	send(w, http.StatusOK, "application/json", string(body)+"\n")
 }
 
-// send writes a short answer; it fails only when the client has gone.
+// send writes a short answer. A write error is ignored, because it only means that the client has
+// disconnected.
 func send(w http.ResponseWriter, code int, kind, body string) {
 	h := w.Header()
 	h.Set("Content-Type", kind)

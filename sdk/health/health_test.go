@@ -44,7 +44,7 @@ func ask(h http.Handler, method, path string) *httptest.ResponseRecorder {
 	return w
 }
 
-// The states of a process that is drained, in a bubble whose time is its own.
+// A drained process in a synctest bubble, through all of its states.
 func TestReadiness(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source, err := sdk.NewMemorySource(channel(sdk.PerColor[sdk.Stage]{Blue: sdk.Out, Green: sdk.Full}, 0, 1))
@@ -83,7 +83,7 @@ func TestReadiness(t *testing.T) {
 	})
 }
 
-// After the start timeout the process works without a source, and says so.
+// After the start timeout, the process works without a source and reports it.
 func TestReadyWithoutSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source, err := sdk.NewMemorySource()
@@ -187,7 +187,7 @@ func TestMethodsAndPaths(t *testing.T) {
 	}
 }
 
-// The handler below a prefix of a server that exists already.
+// The handler is mounted at a prefix of an existing server.
 func ExampleHandler() {
 	source, err := sdk.NewMemorySource()
 	if err != nil {

@@ -6,25 +6,25 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// State is what /state answers. Names are added in later versions and never
-// change their meaning.
+// State is the content of /state. Later versions may add names, but do not change the meaning of
+// existing ones.
 type State struct {
 	Identity Identity  `json:"identity"`
 	At       time.Time `json:"at"`
 	Ready    bool      `json:"ready"`
-	Origin   string    `json:"origin"` // of the rules: not-loaded, source, file, assumed
-	Index    int64     `json:"index"`  // revision of the index that all of the process follows; 0: it is on its way
+	Origin   string    `json:"origin"` // origin of the rules: not-loaded, source, file, assumed
+	Index    int64     `json:"index"`  // revision of the index that the whole process follows; 0: not yet converged
 	Leaving  bool      `json:"leaving"`
-	Adapters []string  `json:"adapters"` // rpc, mq, job …
-	Problems []string  `json:"problems"` // what is wrong with the rules as read
-	Source   Link      `json:"source"`   // where the rules come from
+	Adapters []string  `json:"adapters"` // rpc, mq, job, …
+	Problems []string  `json:"problems"` // errors in the rules that were read
+	Source   Link      `json:"source"`   // connection to the source of the rules
 	Empty    bool      `json:"empty"`    // the source has no index: nothing was published there
-	Reporter Link      `json:"reporter"` // where the agent reports go
+	Reporter Link      `json:"reporter"` // connection for the agent reports
 	Channels []Channel `json:"channels"`
 	Stats    Stats     `json:"stats"`
 }
 
-// Identity says who the process is.
+// Identity identifies the process.
 type Identity struct {
 	Service string    `json:"service"`
 	Color   sdk.Color `json:"color"` // empty: neutral
@@ -35,11 +35,11 @@ type Identity struct {
 	Start   time.Time `json:"start"`
 }
 
-// Link is how the process gets on with what it reads from or reports to.
+// Link is the state of the connection to the source or to the reporter.
 type Link struct {
-	Location string     `json:"location"`        // where that is; empty if it does not say
-	Error    string     `json:"error"`           // of the last try; empty: it answered, or was not asked yet
-	Since    *time.Time `json:"since,omitempty"` // when it began to fail
+	Location string     `json:"location"`        // empty if unknown
+	Error    string     `json:"error"`           // of the last request; empty: it succeeded, or there was none
+	Since    *time.Time `json:"since,omitempty"` // start of the outage
 }
 
 func link(l sdk.Link) Link {
@@ -50,32 +50,32 @@ func link(l sdk.Link) Link {
 	return out
 }
 
-// Channel is how the process stands to a channel.
+// Channel is the state of a channel in the process.
 type Channel struct {
 	Name      string                  `json:"channel"`
 	State     sdk.State               `json:"state"`
-	Revision  int64                   `json:"revision"` // of the rules that the process has
-	Hash      string                  `json:"hash"`     // of the document as read
-	Member    bool                    `json:"member"`   // the process is of one of its services
+	Revision  int64                   `json:"revision"` // revision of the rules that the process has
+	Hash      string                  `json:"hash"`     // hash of the document that was read
+	Member    bool                    `json:"member"`   // the channel lists the service of the process
 	Share     sdk.PerColor[int]       `json:"share"`
 	Stage     sdk.PerColor[sdk.Stage] `json:"stage"`
-	Converged bool                    `json:"converged"` // the process follows the revision, and sees it
-	Blind     []string                `json:"blind"`     // what it does not follow or see
-	InFlight  sdk.PerColor[int64]     `json:"inFlight"`  // requests under way
+	Converged bool                    `json:"converged"` // the process follows the revision and sees its effect
+	Blind     []string                `json:"blind"`     // parts that do not follow the rules yet, and colours that the process does not see
+	InFlight  sdk.PerColor[int64]     `json:"inFlight"`  // in-flight requests
 	Starts    sdk.PerColor[int64]     `json:"starts"`    // in the life of the process
 }
 
-// Stats are counts in the life of the process.
+// Stats counts events in the life of the process.
 type Stats struct {
 	Applied      int64 `json:"applied"` // snapshots of the rules
-	Refused      int64 `json:"refused"` // documents that were not followed
+	Refused      int64 `json:"refused"` // documents that were rejected
 	Reports      int64 `json:"reports"` // agent reports sent
 	ReportErrors int64 `json:"reportErrors"`
-	LoadErrors   int64 `json:"loadErrors"` // times that the source did not answer
-	Panics       int64 `json:"panics"`     // of subscribers and parts
+	LoadErrors   int64 `json:"loadErrors"` // failed attempts to read the source
+	Panics       int64 `json:"panics"`     // panics of subscribers and parts
 }
 
-// StateOf is the present state of a client.
+// StateOf returns the current state of a client.
 func StateOf(client *sdk.Client) State {
 	rules, r, stats, links := client.Rules(), client.State(), client.Stats(), client.Links()
 	ready, _ := Ready(client)
@@ -105,7 +105,7 @@ func StateOf(client *sdk.Client) State {
 	return s
 }
 
-// list is never null in JSON.
+// list returns an empty list instead of nil, so that JSON never contains null.
 func list(s []string) []string {
 	if s == nil {
 		return []string{}

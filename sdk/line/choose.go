@@ -5,32 +5,32 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// Chooser is a line made ready to choose sets for units. It is immutable; its methods may
-// be called concurrently.
+// Chooser selects the sets for new units of a line. It is immutable; its methods may be called
+// concurrently.
 type Chooser struct {
 	line  *Line
 	rules *sdk.Rules
 }
 
-// NewChooser makes a line ready, with the lists that its rules name. The line is valid and
-// does not change afterwards.
+// NewChooser returns a Chooser for a valid line and the lists that its rules name. The line must
+// not change afterwards.
 func NewChooser(l *Line, lists ...*condition.List) *Chooser {
 	ch := l.Gray.channel(l.Name, l.Current, l.Percent)
 	return &Chooser{l, sdk.NewRules(sdk.FromSource, sdk.Index{}, []*sdk.Channel{ch}).WithLists(lists...)}
 }
 
-// Line is what was made ready.
+// Line returns the line that the Chooser was created with.
 func (c *Chooser) Line() *Line { return c.line }
 
-// Choice is the set of one unit.
+// Choice is the selected set of one unit.
 type Choice struct {
 	Set      string     `json:"set"`
 	Reason   sdk.Reason `json:"reason"` // entry:<rule>, ring:<ring>, key, or share
 	Revision int64      `json:"revision"`
 }
 
-// Choose says which set a new unit takes. It is a pure function: the same arguments give
-// the same answer in every process.
+// Choose returns the set for a new unit. It is a pure function: the same arguments give the same
+// result in every process.
 func (c *Chooser) Choose(req sdk.Request) Choice {
 	var room [1]sdk.Decision
 	d := c.rules.DecideRoot(sdk.Caller{}, req, room[:0])[0]
@@ -41,17 +41,17 @@ func (c *Chooser) Choose(req sdk.Request) Choice {
 	return Choice{set, d.Reason, c.line.Revision}
 }
 
-// View is a rule held against a unit, for people.
+// View is the result of a rule for a unit, for display.
 type View struct {
 	Rule    string           `json:"rule"`
 	Take    Pointer          `json:"take"`
 	Answer  string           `json:"answer"`            // yes, no or unknown
-	Skipped string           `json:"skipped,omitempty"` // why it is not asked
+	Skipped string           `json:"skipped,omitempty"` // reason for skipping the rule
 	Lines   []condition.Line `json:"lines,omitempty"`
 }
 
-// Explain holds every rule and ring of the line against a unit, with the values that they
-// see.
+// Explain evaluates every rule and ring of the line for a unit and returns the results with the
+// values that the rules see.
 func (c *Chooser) Explain(req sdk.Request) []View {
 	views := []View{}
 	for _, e := range c.rules.ExplainEntry(c.line.Name, req) {

@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// of is a unit with attributes, in pairs of name and value.
+// of returns the attributes of a unit, given as pairs of name and value.
 func of(kv ...string) sdk.Attributes {
 	return func(name string) (string, bool) {
 		for i := 0; i < len(kv); i += 2 {
@@ -41,10 +41,10 @@ func TestChoose(t *testing.T) {
 		want    string
 		reason  sdk.Reason
 	}{
-		{0, "own", "3.4", sdk.ByKey}, // zero is zero
+		{0, "own", "3.4", sdk.ByKey}, // at 0 %, rules make no exceptions
 		{0.01, "own", "3.5", "entry:own"},
 		{99.99, "bank", "3.4", "entry:bank"},
-		{100, "bank", "3.5", sdk.ByKey}, // and all is all: the other one may be removed
+		{100, "bank", "3.5", sdk.ByKey}, // at 100 % neither: the previous set may be removed
 		{100, "", "3.5", sdk.ByShare},
 	} {
 		got := choose(engine(7, tt.percent, rules), "tenant", tt.tenant)
@@ -62,7 +62,7 @@ func TestChoose(t *testing.T) {
 	}
 }
 
-// A greater percentage keeps every tenant who was in, whatever the steps are.
+// An increased percentage keeps every tenant on the current set, for any steps.
 func TestGrowthKeepsTenants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		less := float64(rapid.IntRange(0, 100_00).Draw(t, "less")) / 100
@@ -74,8 +74,8 @@ func TestGrowthKeepsTenants(t *testing.T) {
 	})
 }
 
-// p is the probability that n of all differ from what is expected by as much as they do,
-// or more, if only chance is at work: chi-square with one degree of freedom.
+// p returns the probability of a deviation of at least this size by chance: chi-square with one
+// degree of freedom.
 func p(n, all int, percent float64) float64 {
 	want := float64(all) * percent / 100
 	off := (float64(n) - want) * (float64(n) - want)

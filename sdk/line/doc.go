@@ -1,22 +1,21 @@
-// Package line chooses between two versions of something that is not a service of
-// processes but a set of things on a shelf: a batch engine's home directory, an image, a
-// configuration. A line is a document with named sets of such values, of which at most two
-// are taken: current and previous.
+// Package line selects a version of something that is not a running service: a batch engine's
+// home directory, an image, a configuration. A line is a document with named version sets. New
+// units of work take one of two sets: current or previous.
 //
 //	follower := line.Follow(client, "spark")
-//	unit, err := follower.Begin(ctx, attributes) // of the job that somebody submits
+//	unit, err := follower.Begin(ctx, attributes) // attributes of the submitted job
 //	if err != nil {
 //		return err
 //	}
 //	defer unit.End()
 //	exec.CommandContext(ctx, unit.Value("home")+"/bin/spark-submit", args...)
 //
-// A unit of work takes its set when it begins and keeps it until it ends, whatever is
-// swapped meanwhile. One that outlives its process is taken up by the next one, see
-// [Follower.Resume]. Which set a unit takes is decided by the functions that decide the
-// colours of requests ([sdk.Rules]), current in blue's place and previous in green's.
+// A unit of work takes its set when it begins and keeps it until it ends, even if the line is
+// swapped in the meantime. If a unit outlives its process, another process can resume it, see
+// [Follower.Resume]. The functions that decide the colours of requests ([sdk.Rules]) also select
+// the set of a unit: blue stands for current and green for previous.
 //
-// Operators move lines with package control/lines, or the command bluegreen line. The first
-// unit of a process on a set waits for one write to Nacos; each further one takes less than
-// a microsecond and no request.
+// Operators change lines with package control/lines or with the command bluegreen line. The first
+// unit of a process on a set waits for one write to Nacos. Each further unit takes less than a
+// microsecond and sends no request.
 package line

@@ -16,35 +16,35 @@ import (
 )
 
 const (
-	followPoll  = 30 * time.Second // between two reads, about: against lost pushes
-	followRead  = 10 * time.Second // for one read
-	followRetry = time.Second      // after a read that failed, at first
-	followSlow  = 5 * time.Second  // after more of them
+	followPoll  = 30 * time.Second // approximate time between two reads, which detect lost pushes
+	followRead  = 10 * time.Second // timeout of one read
+	followRetry = time.Second      // delay after the first failed read
+	followSlow  = 5 * time.Second  // maximum delay after further failed reads
 
-	// lag is for how long reads may bring an older document, as from a server of a
-	// cluster that is behind, before that is a problem.
+	// lag is how long reads may return an older document before this counts as a problem. A
+	// lagging server of a cluster can cause it.
 	lag = 30 * time.Second
 )
 
-// Follower keeps a process at the newest document of a line, and counts its units. Its
+// Follower follows the newest document of a line and counts the units of this process. Its
 // methods may be called concurrently.
 type Follower struct {
 	client *sdk.Client
 	name   string
-	now    atomic.Pointer[Chooser] // nil: none was read yet. Changed under mu
+	now    atomic.Pointer[Chooser] // nil: no line was read yet; guarded by mu for writes
 
 	mu      sync.Mutex
-	open    map[string]int64 // units under way, by set
+	open    map[string]int64 // units in progress by set
 	done    bool
 	book    notebook
-	asked   bool          // the source has answered
-	problem error         // why the newest document is not followed
-	failed  error         // why the newest read brought none
-	changed chan struct{} // closed when one of the above changes
+	asked   bool          // the source has answered at least once
+	problem error         // reason why the newest document is not followed
+	failed  error         // error of the last read
+	changed chan struct{} // closed when one of the fields above changes
 
-	idle chan struct{} // a set may be closed on which nothing runs
+	idle chan struct{} // signals that a closed set may have no more units
 
-	held held // of run alone
+	held held // owned by run
 }
 
 // Option configures [Follow].
@@ -54,21 +54,22 @@ type optionFunc func(*Follower)
 
 func (f optionFunc) apply(to *Follower) { f(to) }
 
-// WithNotes sets where the process notes down on which sets it has units. The default is
-// where the rules are, if that can be written: a service that must not write there, since
-// who does steers production, is given a group of its own, and the command bluegreen line
-// its name by --notes-group.
+// WithNotes sets where the process records the sets on which it has units. The default is the
+// source of the rules, if it is writable. Write access to the rules allows control over
+// production traffic. A service that must not have it needs a separate group for its notes; pass
+// the name of that group to the command bluegreen line with --notes-group.
 func WithNotes(notes Notes) Option {
 	return optionFunc(func(f *Follower) { f.book.notes = notes })
 }
 
-// Follow reads a line from where the client's rules come from, and follows it until the
-// client's shutdown. A process follows a line once.
+// Follow reads a line from the source of the client's rules and follows it until the client shuts
+// down. Call it only once per line in a process: it starts one goroutine that checks the documents
+// and one that writes the notes.
 func Follow(client *sdk.Client, name string, opts ...Option) *Follower {
 	notes, _ := client.Source().(Notes)
 	f := &Follower{
 		client: client, name: name, open: map[string]int64{}, changed: make(chan struct{}), idle: make(chan struct{}, 1), book: newNotebook(client, notes),
-		held: held{name: name, lists: map[string]*condition.List{}, problems: map[string]error{}},
+		held: held{name: name, lists: map[string]*condition.List{}, problems: map[string]error{}, older: map[string]time.Time{}},
 	}
 	for _, o := range opts {
 		o.apply(f)
@@ -99,7 +100,7 @@ func Follow(client *sdk.Client, name string, opts ...Option) *Follower {
 	return f
 }
 
-// Line returns the newest document; nil before the first one was read.
+// Line returns the newest document, or nil if none was read yet.
 func (f *Follower) Line() *Line {
 	if c := f.now.Load(); c != nil {
 		return c.line
@@ -107,8 +108,9 @@ func (f *Follower) Line() *Line {
 	return nil
 }
 
-// Loaded waits until there is a line to follow, and returns at once if there is one. It
-// does not wait for a line that does not exist: the error then wraps [ErrNoLine].
+// Loaded blocks until there is a line to follow. If the source has answered without a valid line,
+// Loaded does not wait but returns an error. The error wraps [ErrNoLine] if the line does not
+// exist.
 func (f *Follower) Loaded(ctx context.Context) error {
 	for f.now.Load() == nil {
 		f.mu.Lock()
@@ -126,7 +128,7 @@ func (f *Follower) Loaded(ctx context.Context) error {
 	return nil
 }
 
-// leave begins nothing more.
+// leave makes the follower reject new units.
 func (f *Follower) leave() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -134,10 +136,10 @@ func (f *Follower) leave() {
 	f.client.Recheck()
 }
 
-// follower is the Follower as a part of the client.
+// follower is the Follower in its role as a part of the client.
 type follower struct{ f *Follower }
 
-// Behind implements [sdk.Part]: lines hold up no channel.
+// Behind implements [sdk.Part]. A line never delays the convergence of a channel.
 func (follower) Behind(*sdk.Channel) []string { return nil }
 
 // Lines implements [sdk.Liner].
@@ -164,7 +166,7 @@ func (p follower) Lines() []sdk.LineReport {
 // push is a document that has changed.
 type push struct{ dataID, text string }
 
-// run is the one goroutine that judges documents.
+// run is the only goroutine that checks documents.
 func (f *Follower) run(ctx context.Context) {
 	pushed, watched := make(chan push, 16), map[string]func(){}
 	defer func() {
@@ -227,7 +229,7 @@ func (f *Follower) watch(dataID string, watched map[string]func(), pushed chan<-
 	stop, err := f.client.Source().Watch(dataID, func(text string) {
 		select {
 		case pushed <- push{dataID, text}:
-		default: // the poll will find it
+		default: // the next poll reads it
 		}
 	})
 	if err != nil {
@@ -237,7 +239,7 @@ func (f *Follower) watch(dataID string, watched map[string]func(), pushed chan<-
 	watched[dataID] = stop
 }
 
-// install makes what was read the line that units are begun by.
+// install makes the documents that were read effective for new units, and records errors.
 func (f *Follower) install(failed error) {
 	problem := f.held.problem()
 	f.mu.Lock()
@@ -246,7 +248,7 @@ func (f *Follower) install(failed error) {
 	if f.held.line != nil && f.held.dirty && f.held.complete() {
 		f.held.dirty = false
 		f.now.Store(f.held.chooser())
-		poke(f.idle) // sets may be closed now
+		poke(f.idle) // the new revision may have closed sets
 		if l := f.held.line; before == nil || before.line != l {
 			f.client.Logger().Info("bluegreen: line", "line", l.Name, "revision", l.Revision, "current", l.Current, "previous", l.Previous, "percent", l.Percent)
 		}

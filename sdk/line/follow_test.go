@@ -15,11 +15,12 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// reports is a reporter that keeps the last one.
+// reports is a reporter that stores the last report.
 type reports struct {
 	mu   sync.Mutex
 	last sdk.Report
@@ -35,7 +36,7 @@ func (r *reports) Report(_ context.Context, report sdk.Report) error {
 
 func (r *reports) Close(context.Context) error { return nil }
 
-// said is what the last report says of the line, in short.
+// said returns a short form of the line's entry in the last report.
 func (r *reports) said() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -50,7 +51,7 @@ func (r *reports) said() string {
 	return text
 }
 
-// desk is a process that follows a line, and who publishes it.
+// desk is a process that follows a line, together with the publisher of the line.
 type desk struct {
 	t      *testing.T
 	source *store.Memory
@@ -77,7 +78,7 @@ func atDesk(t *testing.T, f func(t *testing.T, d *desk)) {
 	})
 }
 
-// says is what the process would report now.
+// says returns the current entry for the next report.
 func (d *desk) says() sdk.LineReport { return follower{d.Follower}.Lines()[0] }
 
 func (d *desk) publish(l *Line) {
@@ -95,7 +96,7 @@ func (d *desk) begin(tenant string) *Unit {
 	return u
 }
 
-// rest lets time pass in which reports are sent.
+// rest waits until pending reports have been sent.
 func (d *desk) rest() { time.Sleep(time.Minute); synctest.Wait() }
 
 func TestUnitKeepsItsSet(t *testing.T) {
@@ -117,7 +118,7 @@ func TestUnitKeepsItsSet(t *testing.T) {
 		if got := d.told.said(); got != "revision 2, 3.5: 1" || d.told.n != before+1 {
 			t.Errorf("reported: %s in %d reports, want one that says that the old set has none", got, d.told.n-before)
 		}
-		for range 3 { // units of a set that is taken are nothing to wait for
+		for range 3 { // control does not wait for units of an open set
 			d.begin("bob").End()
 			d.rest()
 		}
@@ -127,7 +128,7 @@ func TestUnitKeepsItsSet(t *testing.T) {
 	})
 }
 
-// The newest good document counts whatever happens to it and to the server.
+// The newest valid document stays in force when the document is damaged or the server fails.
 func TestFollowsTheLastGoodDocument(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		if _, err := d.Begin(t.Context(), nil); !errors.Is(err, ErrNoLine) {
@@ -162,7 +163,7 @@ func TestFollowsTheLastGoodDocument(t *testing.T) {
 		if u := d.begin("ann"); u.Set != "3.4" {
 			t.Errorf("after all that a unit takes %+v", u.Choice)
 		}
-		d.source.Put(DataID("spark"), document(t, engine(5, 100))) // a push that comes late
+		d.source.Put(DataID("spark"), document(t, engine(5, 100))) // a push that arrives late
 		synctest.Wait()
 		d.source.Put(DataID("spark"), document(t, engine(6, 0)))
 		if u := d.begin("ann"); u.Set != "3.4" || d.says().Problem != "" {
@@ -171,7 +172,7 @@ func TestFollowsTheLastGoodDocument(t *testing.T) {
 	})
 }
 
-// A rule counts from the moment on at which its list is there.
+// A rule takes effect only when its list is available.
 func TestWaitsForLists(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		d.publish(engine(1, 0))
@@ -198,10 +199,31 @@ func TestWaitsForLists(t *testing.T) {
 		if u := d.begin("bob"); u.Reason != "entry:friends" {
 			t.Errorf("after the list has grown: %+v", u.Choice)
 		}
+		for _, tt := range []struct {
+			revision int64
+			ids      string
+			want     string
+		}{
+			{2, "ann", "list friends: " + sdk.ErrSameRev.Error()},
+			{1, "ann", "list friends: " + sdk.ErrGoesBack.Error()},
+			{2, "ann\nbob", ""},
+		} {
+			list(tt.revision, tt.ids)
+			time.Sleep(2*lag + 2*followPoll)
+			synctest.Wait()
+			if u, got := d.begin("bob"), d.told.last.Lines[0].Problem; u.Reason != "entry:friends" || !strings.Contains(got, tt.want) || (tt.want == "") != (got == "") {
+				t.Errorf("list at revision %d with %q: %+v, reported as %q, want %q", tt.revision, tt.ids, u.Choice, got, tt.want)
+			}
+		}
+		list(1, "ann") // a push that arrives late
+		synctest.Wait()
+		if got := d.says().Problem; got != "" {
+			t.Errorf("after a late push: %s", got)
+		}
 	})
 }
 
-// noted is who has units by the notes, in short.
+// noted returns a short form of the recorded units of all processes.
 func (d *desk) noted() string {
 	d.t.Helper()
 	holders, err := Holders(d.t.Context(), d.source, "spark")
@@ -216,8 +238,8 @@ func (d *desk) noted() string {
 	return strings.Join(all, ", ")
 }
 
-// Units are noted down before they begin, and taken back when a set is closed and empty:
-// what a process leaves when it vanishes is known.
+// Units are recorded before they begin. The record is removed when the set is closed and empty.
+// So the units of a lost process are known.
 func TestNotes(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		d.publish(engine(1, 0))
@@ -254,7 +276,7 @@ func TestNotes(t *testing.T) {
 	})
 }
 
-// A unit does not wait for notes that cannot be written; they are made up for.
+// A unit begins even if its set cannot be recorded. The write is repeated later.
 func TestNotesAreOwed(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		d.publish(engine(1, 0))
@@ -278,7 +300,7 @@ func TestNotesAreOwed(t *testing.T) {
 	})
 }
 
-// slowNotes answers a publish only when it is told to.
+// slowNotes delays each publish until the test releases it.
 type slowNotes struct {
 	*store.Memory
 
@@ -290,7 +312,7 @@ func (s slowNotes) Publish(ctx context.Context, dataID, content, old string) err
 	return s.Memory.Publish(ctx, dataID, content, old)
 }
 
-// What is taken up while something else is written is not forgotten.
+// Units that are resumed during another write are recorded too.
 func TestResumeWhileNotesAreWritten(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		slow := slowNotes{d.source, make(chan struct{})}
@@ -313,7 +335,7 @@ func TestResumeWhileNotesAreWritten(t *testing.T) {
 	})
 }
 
-// Units outlive their process: the next one has them from then on.
+// Units outlive their process. After Resume, they belong to the new process.
 func TestResume(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		d.publish(engine(1, 0))
@@ -343,8 +365,8 @@ func TestResume(t *testing.T) {
 	})
 }
 
-// What a report says of a revision holds for all that is begun after it: a set that was
-// chosen before is chosen again.
+// A report about a revision must be correct for all units that begin after it. If the line
+// changes while a unit begins, the unit chooses its set again.
 func TestSwapWhileAUnitBegins(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		d.publish(engine(1, 0))
@@ -361,10 +383,10 @@ func TestSwapWhileAUnitBegins(t *testing.T) {
 	})
 }
 
-// Readers see one line at a time.
+// Concurrent readers always see one consistent line.
 func TestSwapsConcurrentSafe(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
-		const swaps = 200
+		swaps := soak.Pick[int64](40, 200)
 		d.publish(engine(1, 0))
 		var began atomic.Int64
 		var wg sync.WaitGroup
@@ -386,7 +408,7 @@ func TestSwapsConcurrentSafe(t *testing.T) {
 		}
 		for r := int64(2); r <= swaps; r++ {
 			d.source.Put(DataID("spark"), document(t, engine(r, float64(100*((r+1)%2)))))
-			for d.Line().Revision < r { // the clock stands still while others are at work
+			for d.Line().Revision < r { // the fake clock stands still while other goroutines are running
 				runtime.Gosched()
 			}
 		}

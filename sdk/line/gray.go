@@ -11,28 +11,28 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// Gray says which units are the first to take the current set. Its fields mean what they
-// mean for the requests of a channel.
+// Gray defines which units take the current set first. The fields have the same meaning as in
+// [sdk.Channel].
 type Gray struct {
-	Key        string     `yaml:"key,omitempty" json:"key,omitempty"` // keeps a tenant on one set
+	Key        string     `yaml:"key,omitempty" json:"key,omitempty"` // all units with the same value take the same set
 	Salt       string     `yaml:"salt,omitempty" json:"salt,omitempty"`
 	Attributes []string   `yaml:"attributes,flow,omitempty" json:"attributes,omitempty"`
 	Entry      []Rule     `yaml:"entry,omitempty" json:"entry,omitempty"`
 	Rings      []sdk.Ring `yaml:"rings,omitempty" json:"rings,omitempty"`
 }
 
-// Rule gives units a set by their attributes, before the percentage is looked at. All
-// conditions must hold; rules are tried in their order.
+// Rule selects a set for units with certain attributes, before the percentage decides. All
+// conditions must match. Rules are evaluated in order.
 type Rule struct {
 	Name    string                `yaml:"name" json:"name"`
 	Comment string                `yaml:"comment,omitempty" json:"comment,omitempty"`
 	When    []condition.Condition `yaml:"when" json:"when"`
 	Take    Pointer               `yaml:"take" json:"take"`
-	Owner   string                `yaml:"owner,omitempty" json:"owner,omitempty"` // who answers for it
+	Owner   string                `yaml:"owner,omitempty" json:"owner,omitempty"` // person or team that is responsible for the rule
 	Expires time.Time             `yaml:"expires,omitempty" json:"expires,omitzero"`
 }
 
-// Pointer is one of the two names under which a line has a set.
+// Pointer refers to one of the two sets that new units can take.
 type Pointer string
 
 // The pointers.
@@ -41,7 +41,7 @@ const (
 	Previous Pointer = "previous"
 )
 
-// colors are the places that the pointers have in [sdk.Rules].
+// colors maps each pointer to its colour in [sdk.Rules].
 var colors = map[Pointer]sdk.Color{Current: sdk.Blue, Previous: sdk.Green}
 
 func pointerOf(c sdk.Color) Pointer {
@@ -51,7 +51,7 @@ func pointerOf(c sdk.Color) Pointer {
 	return Current
 }
 
-// channel makes a channel of it, so that what decides for requests decides for units.
+// channel returns a channel with the same rules, so that [sdk.Rules] can decide for units.
 func (g *Gray) channel(name, release string, percent float64) *sdk.Channel {
 	share := int(math.Round(percent * 100))
 	ch := &sdk.Channel{
@@ -66,10 +66,10 @@ func (g *Gray) channel(name, release string, percent float64) *sdk.Channel {
 	return ch
 }
 
-// Validate reports everything that is wrong with it.
+// Validate returns all errors in the rules.
 func (g *Gray) Validate() error { return errors.Join(g.within("")...) }
 
-// within is Validate for a field of another document.
+// within validates Gray as a field of another document.
 func (g *Gray) within(prefix string) (p problems) {
 	for i, r := range g.Entry {
 		p.check(colors[r.Take] != sdk.Neutral, fmt.Sprintf("%sentry[%d].take", prefix, i), "%q (want current or previous)", r.Take)
@@ -80,11 +80,11 @@ func (g *Gray) within(prefix string) (p problems) {
 	return p
 }
 
-// Channel is the channel whose requests would be told apart in the same way: current is
-// blue there. It is for what else can be asked of channels.
+// Channel returns a channel with the same rules, in which blue stands for current. Use it to call
+// functions that need an [sdk.Channel].
 func (g *Gray) Channel() *sdk.Channel { return g.channel("line", "", 50) }
 
-// under puts the name of a field before those of joined errors.
+// under adds a prefix to the field names in joined errors.
 func under(prefix string, err error) (p problems) {
 	if err == nil {
 		return nil

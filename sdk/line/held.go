@@ -11,18 +11,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// held is the newest good document of a line, with the lists that it names.
+// held is the newest valid document of a line, with the lists that it names.
 type held struct {
 	name     string
-	line     *Line // nil: none yet
+	line     *Line // nil: no line yet
 	text     string
-	lists    map[string]*condition.List // nil: it was read, and there is none
-	problems map[string]error           // by data id
-	older    time.Time                  // since when reads bring an older document
-	dirty    bool                       // what units are begun by has changed
+	lists    map[string]*condition.List // nil value: the list was read but does not exist
+	problems map[string]error           // by data ID
+	older    map[string]time.Time       // by data ID, since when reads return an older document
+	dirty    bool                       // the data that selects sets for new units has changed
 }
 
-// wanted are the documents to read.
+// wanted returns the data IDs of the documents to read.
 func (h *held) wanted() []string {
 	ids := []string{DataID(h.name)}
 	if h.line != nil {
@@ -33,8 +33,8 @@ func (h *held) wanted() []string {
 	return ids
 }
 
-// complete reports whether all lists were read once: a rule whose list is not there yet
-// would send its units elsewhere.
+// complete reports whether all lists were read at least once. Until then, the line cannot be
+// used: a rule without its list would send units to the wrong set.
 func (h *held) complete() bool {
 	return !slices.ContainsFunc(h.wanted()[1:], func(id string) bool {
 		_, read := h.lists[strings.TrimPrefix(id, sdk.ListPrefix)]
@@ -52,7 +52,7 @@ func (h *held) chooser() *Chooser {
 	return NewChooser(h.line, lists...)
 }
 
-// problem is what keeps newer documents from being followed.
+// problem returns the reasons why newer documents are not followed.
 func (h *held) problem() error {
 	var errs []error
 	for _, id := range h.wanted() {
@@ -61,16 +61,18 @@ func (h *held) problem() error {
 	return errors.Join(errs...)
 }
 
-// take judges a document that was read, or pushed. What cannot be followed leaves the last
-// good one.
+// take checks a document that was read or pushed. An invalid document leaves the last valid one
+// in force.
 func (h *held) take(dataID, text string, read bool) {
 	var err error
 	if name, ok := strings.CutPrefix(dataID, sdk.ListPrefix); ok {
-		err = h.takeList(name, text)
+		if err = h.takeList(name, text); h.late(dataID, err, read) {
+			return
+		}
 	} else {
 		var next *Line
 		next, err = succeed(h.name, h.line, h.text, text)
-		if h.late(err, read) {
+		if h.late(dataID, err, read) {
 			return
 		}
 		if err == nil && next != h.line {
@@ -84,20 +86,20 @@ func (h *held) take(dataID, text string, read bool) {
 	}
 }
 
-// late reports whether a document is one from before: pushes come late, and for a while
-// also reads from a server that is behind.
-func (h *held) late(err error, read bool) bool {
+// late reports whether a document is outdated and can be ignored. Pushes can arrive late. Reads
+// can also return old documents for a while, if a server lags behind.
+func (h *held) late(dataID string, err error, read bool) bool {
 	if !errors.Is(err, sdk.ErrGoesBack) {
-		h.older = time.Time{}
+		delete(h.older, dataID)
 		return false
 	}
-	if h.older.IsZero() {
-		h.older = time.Now()
+	if h.older[dataID].IsZero() {
+		h.older[dataID] = time.Now()
 	}
-	return !read || time.Since(h.older) < lag
+	return !read || time.Since(h.older[dataID]) < lag
 }
 
-// succeed is the line to follow once its document has become text.
+// succeed returns the line to follow after the document has changed to text.
 func succeed(name string, have *Line, before, text string) (*Line, error) {
 	switch {
 	case text == "" && have == nil:
@@ -134,8 +136,13 @@ func (h *held) takeList(name, text string) error {
 		h.lists[name] = have
 		return fmt.Errorf("list %s: %w", name, err)
 	}
-	if have == nil || l.Revision > have.Revision {
+	switch {
+	case have == nil || l.Revision > have.Revision:
 		h.lists[name], h.dirty = l, true
+	case l.Revision < have.Revision:
+		return fmt.Errorf("list %s: %w: %d after %d", name, sdk.ErrGoesBack, l.Revision, have.Revision)
+	case !l.Equal(have):
+		return fmt.Errorf("list %s: %w: %d", name, sdk.ErrSameRev, l.Revision)
 	}
 	return nil
 }

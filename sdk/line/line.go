@@ -9,47 +9,49 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Prefix + name: one document per line, beside the rules.
+// Prefix and the name of a line form the name of its document, which is stored next to the rules.
 const Prefix = "bluegreen.line."
 
 // DataID returns the name of a line's document.
 func DataID(name string) string { return Prefix + name }
 
-// Line is the document of a line. Once it is published or followed it is immutable.
+// Line is the document of a line. It must not change after it was published or followed.
 type Line struct {
 	APIVersion string   `yaml:"apiVersion" json:"apiVersion"`
 	Name       string   `yaml:"line" json:"line"`
-	Revision   int64    `yaml:"revision" json:"revision"` // grows by 1 with each publish
+	Revision   int64    `yaml:"revision" json:"revision"` // increases by 1 with each publish
 	Requires   []string `yaml:"requires,flow,omitempty" json:"requires,omitempty"`
 	Current    string   `yaml:"current" json:"current"`
-	Previous   string   `yaml:"previous,omitempty" json:"previous,omitempty"` // empty: there is no way back
-	// Percent of new units take the current set, with two decimals; the others take the
-	// previous one. At 0 and 100 there is no exception.
+	Previous   string   `yaml:"previous,omitempty" json:"previous,omitempty"` // empty: rollback is not possible
+	// Percent is the percentage of new units that take the current set, with two decimals. The
+	// others take the previous set. At 0 and 100, the rules in Gray make no exceptions.
 	Percent float64 `yaml:"percent" json:"percent"`
 	Gray    Gray    `yaml:"gray,omitempty" json:"gray,omitzero"`
 	Zero    *Zero   `yaml:"zero,omitempty" json:"zero,omitempty"`
 	Sets    []Set   `yaml:"sets" json:"sets"`
-	// Retired are names that no set may have again: units may have been told of them.
+	// Retired are the names of removed sets. They cannot be used again, because units may still
+	// refer to them.
 	Retired []string        `yaml:"retired,flow,omitempty" json:"retired,omitempty"`
 	Publish sdk.PublishInfo `yaml:"publish,flow,omitempty" json:"publish"`
 }
 
-// Set is what a unit gets: values under names of the program's own, such as home, image
-// or conf. A set never changes.
+// Set is a version set: the values that a unit gets. The program defines their names, such as
+// home, image or conf. A set never changes.
 type Set struct {
 	Name   string            `yaml:"name" json:"name"`
 	Values map[string]string `yaml:"values,omitempty" json:"values,omitempty"`
-	By     string            `yaml:"by,omitempty" json:"by,omitempty"` // who has added it
+	By     string            `yaml:"by,omitempty" json:"by,omitempty"` // name of the operator that added the set
 	At     time.Time         `yaml:"at,omitempty" json:"at,omitzero"`
-	// Closed is the revision since which no new unit takes the set; 0: units take it.
+	// Closed is the revision since which new units do not take the set; 0: new units take it.
 	Closed int64 `yaml:"closed,omitempty" json:"closed,omitempty"`
 }
 
-// Zero keeps the set that had a fault from being taken, and the line from being swapped or
-// opened further, until a person lifts it.
+// Zero blocks a faulty set: no new unit takes it. Until an operator lifts the block, the line
+// cannot be swapped and its percentage cannot be increased.
 type Zero struct {
 	Set string    `yaml:"set" json:"set"`
 	By  string    `yaml:"by" json:"by"`
@@ -57,7 +59,7 @@ type Zero struct {
 	Why string    `yaml:"why,omitempty" json:"why,omitempty"`
 }
 
-// String is for people.
+// String returns a readable description.
 func (z *Zero) String() string {
 	text := fmt.Sprintf("%s is kept at zero since %s by %s", z.Set, z.At.Format(time.RFC3339), z.By)
 	if z.Why != "" {
@@ -73,8 +75,8 @@ var (
 	ErrLeaving = errors.New("the process is shutting down and begins nothing more")
 )
 
-// Parse reads a line's document as a process does: it lets fields pass that it does not
-// know, unless the document requires them.
+// Parse reads a line's document in the way a process does. It ignores unknown fields, but returns
+// an error if the document requires an unknown feature.
 func Parse(doc string) (*Line, error) {
 	l := &Line{}
 	if err := sdk.Read(doc, l); err != nil {
@@ -83,7 +85,8 @@ func Parse(doc string) (*Line, error) {
 	return l, nil
 }
 
-// Document renders the line for publishing, and holds it to what publishers must keep to.
+// Document returns the line as a YAML document for publishing. It returns an error if the line is
+// not valid.
 func (l *Line) Document() (string, error) {
 	text, err := sdk.Render(l)
 	if err == nil {
@@ -92,14 +95,14 @@ func (l *Line) Document() (string, error) {
 	return text, err
 }
 
-// Clone returns a copy that can be made the next document.
+// Clone returns a copy that can be edited to become the next revision.
 func (l *Line) Clone() *Line {
 	next := *l
 	next.Sets, next.Retired = slices.Clone(l.Sets), slices.Clone(l.Retired)
 	return &next
 }
 
-// Set returns a set by its name; nil if there is none.
+// Set returns the set with the name, or nil.
 func (l *Line) Set(name string) *Set {
 	if i := slices.IndexFunc(l.Sets, func(s Set) bool { return s.Name == name }); i >= 0 {
 		return &l.Sets[i]
@@ -107,7 +110,7 @@ func (l *Line) Set(name string) *Set {
 	return nil
 }
 
-// PercentOf is how many of the new units take a set, rules aside.
+// PercentOf returns the percentage of new units that take a set, without the rules in Gray.
 func (l *Line) PercentOf(set string) float64 {
 	switch set {
 	case "":
@@ -120,7 +123,7 @@ func (l *Line) PercentOf(set string) float64 {
 	return 0
 }
 
-// maxSets is how many sets a line can have at once.
+// maxSets is the maximum number of sets in a line.
 const maxSets = 64
 
 var (
@@ -129,7 +132,7 @@ var (
 	valueName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 )
 
-// problems collects what is wrong with a document.
+// problems collects the errors in a document.
 type problems []error
 
 func (p *problems) check(ok bool, field, format string, args ...any) {
@@ -138,13 +141,12 @@ func (p *problems) check(ok bool, field, format string, args ...any) {
 	}
 }
 
-// Validate reports everything that is wrong with the line: each problem is an
-// [*sdk.FieldError], several are joined.
+// Validate returns all errors in the line. Each is an [*sdk.FieldError]; several are joined.
 func (l *Line) Validate() error {
 	var p problems
 	p.check(l.APIVersion == sdk.APIVersion, "apiVersion", "%q (want %q)", l.APIVersion, sdk.APIVersion)
 	p.check(len(l.Requires) == 0, "requires", "this version does not know %q", l.Requires)
-	p.check(lineName.MatchString(l.Name), "line", "bad name %q (want %s)", l.Name, lineName)
+	p.check(lineName.MatchString(l.Name), "line", "bad name %q: %v (want %s)", l.Name, value.FlawOf(l.Name, lineName), lineName)
 	p.check(l.Revision > 0, "revision", "%d is not positive", l.Revision)
 	p.check(l.Set(l.Current) != nil, "current", "there is no set %q", l.Current)
 	p.check(l.Previous == "" || l.Set(l.Previous) != nil, "previous", "there is no set %q", l.Previous)
@@ -153,7 +155,7 @@ func (l *Line) Validate() error {
 	p.check(l.Percent == 100 || l.Previous != "", "percent", "%v, but there is no previous set for the others", l.Percent)
 	p = append(p, l.Gray.within("gray.")...)
 	if l.Zero != nil {
-		p.check(l.Zero.By != "", "zero.by", "is missing: who has done it?")
+		p.check(l.Zero.By != "", "zero.by", "is missing: name the author")
 		p.check(l.PercentOf(l.Zero.Set) == 0, "percent", "%v, but %s; a person has to lift it first", l.Percent, l.Zero)
 	}
 	l.validateSets(&p)
@@ -164,13 +166,13 @@ func (l *Line) validateSets(p *problems) {
 	p.check(len(l.Sets) <= maxSets, "sets", "%d sets (at most %d): retire some", len(l.Sets), maxSets)
 	for i := range l.Sets {
 		s, field := &l.Sets[i], fmt.Sprintf("sets[%d]", i)
-		p.check(setName.MatchString(s.Name), field+".name", "bad name %q (want %s)", s.Name, setName)
+		p.check(setName.MatchString(s.Name), field+".name", "bad name %q: %v (want %s)", s.Name, value.FlawOf(s.Name, setName), setName)
 		p.check(l.Set(s.Name) == s, field+".name", "%q stands twice", s.Name)
-		p.check(!slices.Contains(l.Retired, s.Name), field+".name", "%q was retired: units may remember what it was", s.Name)
+		p.check(!slices.Contains(l.Retired, s.Name), field+".name", "%q was retired: its name cannot be used again", s.Name)
 		p.check(s.Closed >= 0 && s.Closed <= l.Revision && (s.Closed == 0) == (l.PercentOf(s.Name) > 0), field+".closed",
 			"%d, but %v %% of units take it at revision %d", s.Closed, l.PercentOf(s.Name), l.Revision)
 		for _, name := range slices.Sorted(maps.Keys(s.Values)) {
-			p.check(valueName.MatchString(name), field+".values", "bad name %q (want %s)", name, valueName)
+			p.check(valueName.MatchString(name), field+".values", "bad name %q: %v (want %s)", name, value.FlawOf(name, valueName), valueName)
 		}
 	}
 }

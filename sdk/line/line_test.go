@@ -8,7 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// engine is a valid line that gives the new engine to a percentage of units.
+// engine returns a valid line in which a percentage of units takes the new engine.
 func engine(revision int64, percent float64, edit ...func(*Line)) *Line {
 	l := &Line{
 		APIVersion: sdk.APIVersion, Name: "spark", Revision: revision, Current: "3.5", Previous: "3.4", Percent: percent, Gray: Gray{Key: "tenant"},

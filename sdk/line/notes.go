@@ -14,9 +14,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// NotesPrefix + line + "." + a number below 16 names a document in which processes note
-// down on which sets they have units, since these may outlive them. They are spread over
-// several so that they seldom get in each other's way.
+// NotesPrefix, the name of the line, "." and a number below 16 form the name of a document. In
+// it, processes record the sets on which they have units, because units can outlive their
+// process. Several documents reduce write conflicts between processes.
 const (
 	NotesPrefix = "bluegreen.units."
 	notesParts  = 16
@@ -24,38 +24,40 @@ const (
 
 func notesID(name string, part uint32) string { return fmt.Sprintf("%s%s.%d", NotesPrefix, name, part) }
 
-// Notes is where such documents are. sdk/nacos.Nacos is one. Its methods may be called
+// Notes stores these documents. sdk/nacos.Nacos implements it. Its methods may be called
 // concurrently.
 type Notes interface {
-	// Load returns a document; "" if there is none.
+	// Load returns a document; "" if it does not exist.
 	Load(ctx context.Context, dataID string) (string, error)
-	// Publish replaces a document whose content is old, in one step; old "" means that
-	// there must be none. An error wraps [sdk.ErrConflict] if the content is another one.
+	// Publish atomically replaces a document with the content old. If old is "", the document
+	// must not exist yet. The error wraps [sdk.ErrConflict] if the current content is a different
+	// one.
 	Publish(ctx context.Context, dataID, content, old string) error
 }
 
-// holders is one of these documents.
+// holders is the content of one of these documents.
 type holders struct {
 	APIVersion string   `yaml:"apiVersion"`
 	Line       string   `yaml:"line"`
 	Holders    []Holder `yaml:"holders"`
 }
 
-// Holder is a process that has units of a line, or may have.
+// Holder is a process that has units of a line, or may have some.
 type Holder struct {
 	Boot    string    `yaml:"boot" json:"boot"`
 	Service string    `yaml:"service" json:"service"`
 	Host    string    `yaml:"host,omitempty" json:"host,omitempty"`
 	PID     int       `yaml:"pid,omitempty" json:"pid,omitempty"`
-	Since   time.Time `yaml:"since" json:"since"` // when it noted this
-	// Units are how many it had then, by set. It may have begun more on the same sets
-	// since, and on no other one.
+	Since   time.Time `yaml:"since" json:"since"` // time of this entry
+	// Units is the number of units by set at that time. Since then, the process may have begun
+	// more units on the same sets, but on no other set.
 	Units map[string]int64 `yaml:"units,flow" json:"units"`
-	// Gone is when an operator found it gone first; zero: it is there, or nobody has looked.
+	// Gone is the time when an operator first found that the process is gone; zero: it exists, or
+	// it was not checked.
 	Gone time.Time `yaml:"gone,omitempty" json:"gone,omitzero"`
 }
 
-// Validate is for [sdk.Read].
+// Validate implements the interface that [sdk.Read] needs.
 func (h *holders) Validate() error {
 	if h.APIVersion != sdk.APIVersion {
 		return &sdk.FieldError{Field: "apiVersion", Err: fmt.Errorf("%w %q", sdk.ErrUnknownVersion, h.APIVersion)}
@@ -77,7 +79,7 @@ func readHolders(ctx context.Context, notes Notes, name string, part uint32) (h 
 	return h, text, nil
 }
 
-// Holders returns all processes that have noted down units of a line.
+// Holders returns all processes that have recorded units of a line.
 func Holders(ctx context.Context, notes Notes, name string) (all []Holder, err error) {
 	var parts [notesParts]*holders
 	var errs [notesParts]error
@@ -95,16 +97,16 @@ func Holders(ctx context.Context, notes Notes, name string) (all []Holder, err e
 	return all, nil
 }
 
-// EditHolder changes what is noted of a process, again if somebody else was faster. edit is
-// told what that is, nil for nothing, and returns what it should be. It may be called
-// several times.
+// EditHolder changes the entry of a process. edit receives the current entry, or nil if there is
+// none, and returns the new one, or nil to delete it. After a conflict with another writer,
+// EditHolder tries again, so edit may be called several times.
 func EditHolder(ctx context.Context, notes Notes, name, boot string, edit func(*Holder) *Holder) error {
 	part := crc32.ChecksumIEEE([]byte(boot)) % notesParts
 	publish := notes.Publish
 	if n, ok := notes.(interface {
 		Swap(ctx context.Context, dataID, content, old string) error
 	}); ok {
-		publish = n.Swap // the same without reads around it
+		publish = n.Swap // the same without the additional reads
 	}
 	for i := 1; ; i++ {
 		h, old, err := readHolders(ctx, notes, name, part)
@@ -125,7 +127,8 @@ func EditHolder(ctx context.Context, notes Notes, name, boot string, edit func(*
 	}
 }
 
-// edit changes the entry of a process, and reports whether there was or is one.
+// edit changes the entry of a process. It returns false if there was none and edit has added
+// none.
 func (h *holders) edit(boot string, edit func(*Holder) *Holder) bool {
 	at := slices.IndexFunc(h.Holders, func(o Holder) bool { return o.Boot == boot })
 	if at < 0 {
@@ -143,20 +146,20 @@ func (h *holders) edit(boot string, edit func(*Holder) *Holder) bool {
 	return true
 }
 
-// notebook is what a process notes down of itself. Who holds turn writes.
+// notebook manages the entry of this process. Only the holder of turn writes.
 type notebook struct {
-	notes Notes // nil: there is nowhere to
+	notes Notes // nil: no place to write
 	turn  chan struct{}
 	me    Holder
 
 	// Guarded by the follower's mu.
-	on      map[string]bool // sets on which units may begin: they are noted, or could not be
-	written map[string]bool // sets that are noted
-	heir    []string        // boot ids of processes whose units were taken up, not written yet
-	err     error           // of the last write
+	on      map[string]bool // sets on which units may begin: they are recorded, or the write failed
+	written map[string]bool // sets in the stored entry
+	heir    []string        // boot IDs of processes with resumed units; not written yet
+	err     error           // error of the last write
 }
 
-// owes reports whether what is written is not what it should be.
+// owes reports whether the stored entry is outdated.
 func (b *notebook) owes() bool { return len(b.heir) > 0 || !maps.Equal(b.on, b.written) }
 
 func newNotebook(client *sdk.Client, notes Notes) notebook {
@@ -164,11 +167,12 @@ func newNotebook(client *sdk.Client, notes Notes) notebook {
 	return notebook{notes: notes, turn: make(chan struct{}, 1), me: Holder{Boot: id.Boot, Service: id.Service, Host: id.Host, PID: id.PID}, on: map[string]bool{}, written: map[string]bool{}}
 }
 
-// noteLimit is how long a unit waits until its set is noted down. It begins in any case.
+// noteLimit is how long a unit waits until its set is recorded. After that, the unit begins
+// anyway.
 const noteLimit = 3 * time.Second
 
-// note makes sure that the sets are noted down before units begin on them: one write in the
-// life of a process for each set. Where that is not possible it is owed.
+// note records the sets before units begin on them. This takes one write per set in the life of a
+// process. A failed write is repeated later.
 func (f *Follower) note(ctx context.Context, sets ...string) {
 	if f.noted(sets) {
 		return
@@ -186,7 +190,7 @@ func (f *Follower) note(ctx context.Context, sets ...string) {
 		}
 		return
 	}
-	if !f.noted(sets) { // by who had the turn before
+	if !f.noted(sets) { // the previous holder of turn may have recorded them
 		f.write(ctx, sets...)
 	}
 }
@@ -197,8 +201,8 @@ func (f *Follower) noted(sets []string) bool {
 	return !slices.ContainsFunc(sets, func(s string) bool { return !f.book.on[s] })
 }
 
-// tidy writes what is owed, and takes back closed sets on which nothing runs any more; at
-// the end of the process all on which nothing runs.
+// tidy writes pending changes and removes closed sets without units from the entry. When the
+// process ends, it removes all sets without units.
 func (f *Follower) tidy(ctx context.Context, end bool) {
 	select {
 	case f.book.turn <- struct{}{}:
@@ -214,15 +218,14 @@ func (f *Follower) tidy(ctx context.Context, end bool) {
 			delete(f.book.on, name)
 		}
 	}
-	due := f.book.owes() || end && len(f.book.on) > 0 // the last numbers are exact
+	due := f.book.owes() || end && len(f.book.on) > 0 // the last entry must have exact numbers
 	f.mu.Unlock()
 	if due {
 		f.write(ctx)
 	}
 }
 
-// write brings the process's own entry up to date, with more sets than before; who calls it
-// has the turn.
+// write updates the entry of this process and adds the sets in more. The caller must hold turn.
 func (f *Follower) write(ctx context.Context, more ...string) {
 	f.mu.Lock()
 	me, heir := f.book.me, f.book.heir
@@ -235,7 +238,7 @@ func (f *Follower) write(ctx context.Context, more ...string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err != nil && f.book.err == nil {
-		f.client.Logger().Warn("bluegreen: units are not noted down: if this process vanishes, nobody misses them", "line", f.name, "error", err)
+		f.client.Logger().Warn("bluegreen: running units could not be recorded; they would be unknown if this process vanished", "line", f.name, "error", err)
 	}
 	if f.book.err = err; err == nil {
 		f.book.heir, f.book.written = f.book.heir[len(heir):], map[string]bool{}
@@ -249,7 +252,8 @@ func (f *Follower) write(ctx context.Context, more ...string) {
 	f.client.Recheck()
 }
 
-// publish writes the entry, and then takes away those of whom it inherits.
+// publish writes the entry of this process. It then deletes the entries of the processes from
+// which units were resumed.
 func (f *Follower) publish(ctx context.Context, me *Holder, heir []string) error {
 	if f.book.notes == nil {
 		return errNoNotes
@@ -268,8 +272,8 @@ func (f *Follower) publish(ctx context.Context, me *Holder, heir []string) error
 	return err
 }
 
-// keepNotes tidies up some time after there is something to: many processes have one
-// document.
+// keepNotes calls tidy after a closed set may have become empty, and at least every 30 s. It
+// waits for a random delay first, because many processes share a document.
 func (f *Follower) keepNotes(ctx context.Context) {
 	for {
 		pause.Until(ctx, f.idle, followPoll)

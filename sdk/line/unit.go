@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Unit is a piece of work that has taken a set and keeps it: a submitted job, a query, a
+// Unit is a unit of work that keeps its version set until it ends: a submitted job, a query, a
 // run. Its methods may be called concurrently.
 type Unit struct {
 	Choice
@@ -23,18 +23,18 @@ type Unit struct {
 	over   atomic.Bool
 }
 
-// Value returns one of the values of the unit's set; "" if the set has none of that name.
+// Value returns the value with the name from the unit's set, or "" if the set has none.
 func (u *Unit) Value(name string) string { return u.values[name] }
 
-// pinMark stands between a set's name and who has begun the unit.
+// pinMark separates the name of the set from the boot ID of the process in a pin.
 const pinMark = "@"
 
-// Pin is a text by which another process can take up the unit, for the program to keep
-// beside its job.
+// Pin returns a text that identifies the set and the process of the unit. Store it with the job,
+// so that another process can resume the unit; see [Follower.Resume].
 func (u *Unit) Pin() string { return u.Set + pinMark + u.boot }
 
-// End says that nothing of the unit runs any more, wherever that was. It may be called
-// again. A process that stops while a unit runs on elsewhere does not call it.
+// End reports that no part of the unit runs any more, in any process. Further calls do nothing.
+// Do not call End when the process stops while the unit continues elsewhere.
 func (u *Unit) End() {
 	if u.over.Swap(true) {
 		return
@@ -44,9 +44,9 @@ func (u *Unit) End() {
 	u.from.count(u.Set, -1)
 }
 
-// Begin gives a new unit its set, by the unit's attributes, such as the tenant whose it
-// is. In a process that has not read the line yet it waits for it, until ctx ends. While
-// Nacos is away the last document that was read counts.
+// Begin starts a new unit. The attributes of the unit, such as its tenant, select its set. If the
+// process has not read the line yet, Begin blocks until it has, or until ctx ends. While Nacos is
+// unavailable, the last document stays in force.
 func (f *Follower) Begin(ctx context.Context, attributes sdk.Attributes) (*Unit, error) {
 	request := sdk.Request{Seed: sdk.Seed(rand.Uint32()), Attributes: attributes, Now: time.Now}
 	for {
@@ -54,7 +54,7 @@ func (f *Follower) Begin(ctx context.Context, attributes sdk.Attributes) (*Unit,
 			return nil, err
 		}
 		now := f.now.Load()
-		choice := now.Choose(request) // asks the caller's function: without the lock
+		choice := now.Choose(request) // calls the caller's function, so it must run without the lock
 		f.note(ctx, choice.Set)
 		u, err := f.enter(now, choice)
 		if u != nil || err != nil {
@@ -63,8 +63,8 @@ func (f *Follower) Begin(ctx context.Context, attributes sdk.Attributes) (*Unit,
 	}
 }
 
-// enter counts a unit, unless the line has been moved since its set was chosen: what a
-// report says of a revision holds for all units that are begun after it.
+// enter counts a unit. It returns nil if the line has changed since the set was chosen. So a
+// report about a revision is correct for all units that begin after it.
 func (f *Follower) enter(by *Chooser, choice Choice) (*Unit, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -77,19 +77,19 @@ func (f *Follower) enter(by *Chooser, choice Choice) (*Unit, error) {
 	return f.unit(by.line.Set(choice.Set), choice), nil
 }
 
-// unit makes a unit and counts it; f.mu is held.
+// unit creates and counts a unit. The caller must hold f.mu.
 func (f *Follower) unit(set *Set, choice Choice) *Unit {
 	f.count(set.Name, 1)
 	return &Unit{Choice: choice, values: set.Values, boot: f.client.Identity().Boot, from: f}
 }
 
-// ByPin is the reason of a unit that was taken up.
+// ByPin is the reason of a resumed unit.
 const ByPin sdk.Reason = "pin"
 
-// Resume takes up units of processes that have ended, by the pins that these have left, in
-// their order. Each keeps its set. Give it all that a process has left in one call: nobody
-// misses anything of that one afterwards. The error wraps [ErrNoSet] if a set was removed;
-// nothing is taken up then.
+// Resume continues units of processes that have ended. It takes the pins of these units and
+// returns the units in the same order, each with its old set. Pass all pins of an ended process
+// in one call: after that, the process counts as having no units left. If a set was removed, the
+// error wraps [ErrNoSet] and no unit is resumed.
 func (f *Follower) Resume(ctx context.Context, pins ...string) ([]*Unit, error) {
 	if err := f.Loaded(ctx); err != nil {
 		return nil, err
@@ -113,7 +113,8 @@ func (f *Follower) Resume(ctx context.Context, pins ...string) ([]*Unit, error) 
 	return units, err
 }
 
-// inherit notes down whose units were taken up; where that is not possible it is owed.
+// inherit records that the units of other processes were resumed. A failed write is repeated
+// later.
 func (f *Follower) inherit(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, noteLimit)
 	defer cancel()
@@ -150,8 +151,9 @@ func (f *Follower) errorf(format string, args ...any) error {
 	return fmt.Errorf("line %s: "+format, append([]any{f.name}, args...)...)
 }
 
-// count notes that units began or ended; f.mu is held. Control waits for the last one of
-// a closed set.
+// count adds n to the number of units on a set. The caller must hold f.mu. If a closed set
+// becomes empty or gets a first unit again, count triggers a report, because control waits for
+// the last unit.
 func (f *Follower) count(set string, n int64) {
 	f.open[set] += n
 	left := f.open[set]

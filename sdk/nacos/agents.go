@@ -12,14 +12,14 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
-	"github.com/bluegreen-go/bluegreen/internal/attempt"
-	"github.com/bluegreen-go/bluegreen/internal/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const queries = 8 // requests at the same time
+const queries = 8 // concurrent requests
 
-// services lists the Nacos services that hold reports.
+// services returns the Nacos services that contain reports.
 func (n *Nacos) services(ctx context.Context, r *naming.Client) ([]string, error) {
 	names, err := attempt.Run(ctx, func() ([]string, error) { return r.Services(n.cfg.Group) })
 	if err != nil {
@@ -28,11 +28,11 @@ func (n *Nacos) services(ctx context.Context, r *naming.Client) ([]string, error
 	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, AgentPrefix) }), nil
 }
 
-// Agents returns the newest reports of all processes that are connected now, by
-// service, colour and start. It asks the server each time; Nacos itself shows a
-// report up to about a second after it was taken. Of a cluster that is configured by
-// the addresses of its members it asks each, because they tell each other late. What
-// could not be read is named in the error, beside the reports that could.
+// Agents returns the newest reports of all connected processes, sorted by service, colour and
+// start. Each call queries the server. A new report becomes visible about a second after the
+// process sent it. If the configuration lists the addresses of several cluster members, Agents
+// queries each of them, because members replicate reports late. If some reports cannot be read,
+// Agents returns the others together with an error that names the failed ones.
 func (n *Nacos) Agents(ctx context.Context) ([]sdk.Report, error) {
 	if len(n.members) > 0 {
 		v, err := n.lookAt(ctx, n.members)
@@ -46,15 +46,15 @@ func (n *Nacos) Agents(ctx context.Context) ([]sdk.Report, error) {
 	return v.reports, errors.Join(err, v.broken)
 }
 
-// view is what the registry held at one look.
+// view is the result of one query of the registry.
 type view struct {
 	services []string // names of the Nacos services
 	reports  []sdk.Report
-	broken   error // names processes whose reports cannot be read
+	broken   error // names the processes with unreadable reports
 }
 
-// look asks for everything. An error means that some services' processes are
-// missing in the view.
+// look queries all services. If it returns an error, the view lacks the processes of some
+// services.
 func (n *Nacos) look(ctx context.Context, r *naming.Client) (view, error) {
 	names, err := n.services(ctx, r)
 	if err != nil {
@@ -90,7 +90,7 @@ func (n *Nacos) instances(ctx context.Context, r *naming.Client, name string) ([
 	return hosts, nil
 }
 
-// collect makes reports of the instances of one service.
+// collect decodes the reports in the instances of one service.
 func collect(service string, hosts []model.Instance) ([]sdk.Report, error) {
 	processes := map[string][]map[string]string{}
 	where := map[string]string{}

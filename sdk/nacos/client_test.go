@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/soon"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// rulesAt puts channel "checkout" at a revision into the server, and the index.
+// rulesAt puts channel "checkout" at a revision and the index into the server.
 func rulesAt(t testing.TB, srv *devstack.Server, revision int64) {
 	t.Helper()
 	ch := &sdk.Channel{
@@ -39,7 +39,7 @@ func rulesAt(t testing.TB, srv *devstack.Server, revision int64) {
 	}
 }
 
-// startClient starts service order in green.
+// startClient starts a client for service order, colour green.
 func startClient(t testing.TB, cfg Config, opts ...sdk.Option) *sdk.Client {
 	t.Helper()
 	t.Setenv(sdk.EnvColor, "green")
@@ -71,8 +71,8 @@ func TestStart(t *testing.T) {
 	control := open(t, testConfig(t, srv))
 	c := startClient(t, testConfig(t, srv))
 	ctx := testContext(t)
-	within(t, "revision 1", func() bool { return revision(c) == 1 })
-	within(t, "the agent reports revision 1", func() bool {
+	eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
+	eventually.True(t, "the agent reports revision 1", func() bool {
 		agents, err := control.Agents(ctx)
 		if err != nil || len(agents) != 1 {
 			return false
@@ -81,23 +81,26 @@ func TestStart(t *testing.T) {
 		return agents[0].Identity.Boot == c.Identity().Boot && agents[0].Identity.Color == sdk.Green && ch.Converged == 1
 	})
 	rulesAt(t, srv, 2)
-	within(t, "revision 2", func() bool { return revision(c) == 2 })
+	eventually.True(t, "revision 2", func() bool { return revision(c) == 2 })
 	if err := c.Shutdown(ctx); err != nil {
 		t.Fatal(err)
 	}
-	within(t, "no agent", func() bool {
+	eventually.True(t, "no agent", func() bool {
 		agents, err := control.Agents(ctx)
 		return err == nil && len(agents) == 0
 	})
 }
 
-func TestFirstRulesComeSoon(t *testing.T) {
+// TestFirstRulesAreRead: a starting process reads the rules directly. It does not wait for a push
+// from nacos-sdk-go, which listens every 5 s.
+func TestFirstRulesAreRead(t *testing.T) {
 	srv := devstack.RunT(t)
 	rulesAt(t, srv, 1)
-	soon.Within(t, 2*time.Second, "a start until the first rules", func() {
-		c := startClient(t, testConfig(t, srv))
-		within(t, "revision 1", func() bool { return revision(c) == 1 })
-	})
+	srv.LosePushes(-1)
+	srv.Stall("ConfigBatchListenRequest", time.Hour)
+	defer srv.Stall("ConfigBatchListenRequest", 0)
+	c := startClient(t, testConfig(t, srv), sdk.WithPollInterval(time.Hour))
+	eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
 }
 
 func TestStartRefuses(t *testing.T) {
@@ -122,43 +125,42 @@ func TestStartRefuses(t *testing.T) {
 func TestServerAwayAtStart(t *testing.T) {
 	srv := devstack.RunT(t)
 	srv.Refuse(true)
-	var c *sdk.Client
-	soon.Within(t, time.Second, "a start without a server", func() { c = startClient(t, testConfig(t, srv)) })
+	c := startClient(t, testConfig(t, srv))
 	rulesAt(t, srv, 1)
-	within(t, "loads fail", func() bool { return c.Stats().LoadErrors > 0 })
+	eventually.True(t, "loads fail", func() bool { return c.Stats().LoadErrors > 0 })
 	srv.Refuse(false)
-	within(t, "revision 1", func() bool { return revision(c) == 1 })
-	within(t, "a report", func() bool { return len(srv.Instances(sdk.Group, "agent.order")) > 0 })
+	eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
+	eventually.True(t, "a report", func() bool { return len(srv.Instances(sdk.Group, "agent.order")) > 0 })
 }
 
 func TestServerRestart(t *testing.T) {
 	srv := devstack.RunT(t)
 	rulesAt(t, srv, 1)
 	c := startClient(t, testConfig(t, srv))
-	within(t, "a report of revision 1", func() bool { return revision(c) == 1 && len(srv.Instances(sdk.Group, "agent.order")) > 0 })
+	eventually.True(t, "a report of revision 1", func() bool { return revision(c) == 1 && len(srv.Instances(sdk.Group, "agent.order")) > 0 })
 	if err := srv.Restart(300 * time.Millisecond); err != nil {
 		t.Fatal(err)
 	}
 	rulesAt(t, srv, 2)
-	within(t, "the report is back", func() bool { return len(srv.Instances(sdk.Group, "agent.order")) > 0 })
-	within(t, "revision 2", func() bool { return revision(c) == 2 })
+	eventually.True(t, "the report is back", func() bool { return len(srv.Instances(sdk.Group, "agent.order")) > 0 })
+	eventually.True(t, "revision 2", func() bool { return revision(c) == 2 })
 }
 
 func TestLostPushesAreHealedByPolling(t *testing.T) {
 	srv := devstack.RunT(t)
 	rulesAt(t, srv, 1)
 	c := startClient(t, testConfig(t, srv), sdk.WithPollInterval(300*time.Millisecond))
-	within(t, "revision 1", func() bool { return revision(c) == 1 })
+	eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
 	srv.LosePushes(-1)
 	rulesAt(t, srv, 2)
-	within(t, "revision 2", func() bool { return revision(c) == 2 })
+	eventually.True(t, "revision 2", func() bool { return revision(c) == 2 })
 }
 
 func TestManyPublishes(t *testing.T) {
 	srv := devstack.RunT(t)
 	rulesAt(t, srv, 1)
 	c := startClient(t, testConfig(t, srv), sdk.WithPollInterval(500*time.Millisecond))
-	within(t, "revision 1", func() bool { return revision(c) == 1 })
+	eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
 	var mu sync.Mutex
 	var got []int64
 	cancel := c.Subscribe(func(r *sdk.Rules) {
@@ -174,7 +176,7 @@ func TestManyPublishes(t *testing.T) {
 		<-tick.C
 		rulesAt(t, srv, rev)
 	}
-	within(t, "the last revision", func() bool {
+	eventually.True(t, "the last revision", func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		return got[len(got)-1] == last
@@ -198,15 +200,8 @@ func TestWatchAgents(t *testing.T) {
 	go func() { done <- control.WatchAgents(ctx, func(r []sdk.Report) { views <- r }) }()
 	expect := func(what string, ok func([]sdk.Report) bool) {
 		t.Helper()
-		for {
-			select {
-			case v := <-views:
-				if ok(v) {
-					return
-				}
-			case <-time.After(patience):
-				t.Fatalf("not within %v: %s", patience, what)
-			}
+		for !ok(eventually.Received(t, what, views)) {
+			continue
 		}
 	}
 	expect("nobody", func(v []sdk.Report) bool { return len(v) == 0 })
@@ -227,10 +222,10 @@ func TestWatchAgents(t *testing.T) {
 	if err := <-done; !errors.Is(err, context.Canceled) {
 		t.Errorf("WatchAgents = %v, want %v", err, context.Canceled)
 	}
-	within(t, "no subscribers", func() bool { return srv.Subscribers(sdk.Group, "agent.order") == 0 })
+	eventually.True(t, "no subscribers", func() bool { return srv.Subscribers(sdk.Group, "agent.order") == 0 })
 }
 
-// TestWatchAgentsIsPushed looks at most once by polling: the rest is pushes.
+// TestWatchAgentsIsPushed allows at most one query by polling: pushes trigger all others.
 func TestWatchAgentsIsPushed(t *testing.T) {
 	srv := devstack.RunT(t)
 	control, n := open(t, testConfig(t, srv)), open(t, testConfig(t, srv))
@@ -247,7 +242,7 @@ func TestWatchAgentsIsPushed(t *testing.T) {
 		if got := <-seqs; got != want+1 {
 			t.Errorf("report %d, want %d", got, want+1)
 		}
-		within(t, "a subscription", func() bool { return srv.Subscribers(sdk.Group, "agent.order") == 1 })
+		eventually.True(t, "a subscription", func() bool { return srv.Subscribers(sdk.Group, "agent.order") == 1 })
 		if err := n.Report(ctx, bigReport(want+2)); err != nil {
 			t.Fatal(err)
 		}

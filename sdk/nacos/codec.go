@@ -15,18 +15,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Bounds of what a report carries; more is cut and said so.
+// Limits for the content of a report. A list or text that was cut is marked,
+// except for sightings.
 const (
-	maxList = 16  // blind spots per channel, problems, adapters
-	maxText = 160 // bytes of one text
+	maxList = 16  // entries per list: blind spots of a channel, problems, adapters
+	maxText = 160 // bytes per text
 
 	maxSightings = 64
 )
 
 const wireVersion = 1
 
-// wire is a report as it is written: JSON with short names, since Nacos gives
-// little room. A reader ignores names that it does not know.
+// wire is the JSON form of a report. The names are short, because Nacos limits the size of
+// metadata. A reader ignores unknown names.
 type wire struct {
 	Version  int           `json:"v"`
 	Service  string        `json:"s"`
@@ -53,8 +54,8 @@ type wire struct {
 	InLanes    []string       `json:"il,omitempty"`
 }
 
-// wireMessages names every consumer: one that is left out would be forgotten in a
-// handover.
+// wireMessages contains all consumers without a limit: a consumer group migration would miss an
+// omitted one.
 type wireMessages struct {
 	Epoch     int64               `json:"e,omitempty"`
 	Revision  int64               `json:"r,omitempty"`
@@ -83,7 +84,7 @@ func (w *wireMessages) messages() (m sdk.Messages) {
 	return m
 }
 
-// wireSighting is service and address.
+// wireSighting contains service and address.
 type wireSighting [2]string
 
 type wireChannel struct {
@@ -95,11 +96,13 @@ type wireChannel struct {
 	InFlight  pair     `json:"i,omitzero"`
 	Starts    pair     `json:"s,omitzero"`
 
+	Undecided int64 `json:"u,omitempty"`
+
 	Work []wireWork `json:"w,omitempty"`
 	Load *wireLoad  `json:"l,omitempty"`
 }
 
-// wireLoad has rates with one decimal.
+// wireLoad contains rates with one decimal.
 type wireLoad struct {
 	Revision int64      `json:"r"`
 	Started  [2]float64 `json:"s,omitzero"`
@@ -108,6 +111,8 @@ type wireLoad struct {
 	Warnings pair       `json:"w,omitzero"`
 	Drawn    [2]float64 `json:"d,omitzero"`
 	P99      int64      `json:"p,omitzero"` // microseconds
+	P50      int64      `json:"h,omitzero"` // microseconds
+	Failed   pair       `json:"f,omitzero"`
 }
 
 func loadOf(l sdk.Load) *wireLoad {
@@ -115,7 +120,7 @@ func loadOf(l sdk.Load) *wireLoad {
 		return nil
 	}
 	d := func(f float64) float64 { return math.Round(f*10) / 10 }
-	return &wireLoad{l.Revision, [2]float64{d(l.Started.Blue), d(l.Started.Green)}, [3]float64{d(l.Peak), d(l.InFlight), d(l.PeakInFlight)}, pairOf(l.Errors), pairOf(l.Warnings), [2]float64{d(l.Drawn.Blue), d(l.Drawn.Green)}, l.P99.Microseconds()}
+	return &wireLoad{l.Revision, [2]float64{d(l.Started.Blue), d(l.Started.Green)}, [3]float64{d(l.Peak), d(l.InFlight), d(l.PeakInFlight)}, pairOf(l.Errors), pairOf(l.Warnings), [2]float64{d(l.Drawn.Blue), d(l.Drawn.Green)}, l.P99.Microseconds(), l.P50.Microseconds(), pairOf(l.Failed)}
 }
 
 func (w *wireLoad) load() sdk.Load {
@@ -126,17 +131,18 @@ func (w *wireLoad) load() sdk.Load {
 		Revision: w.Revision, Started: sdk.PerColor[float64]{Blue: w.Started[0], Green: w.Started[1]},
 		Peak: w.Most[0], InFlight: w.Most[1], PeakInFlight: w.Most[2], Errors: w.Errors.perColor(), Warnings: w.Warnings.perColor(),
 		Drawn: sdk.PerColor[float64]{Blue: w.Drawn[0], Green: w.Drawn[1]}, P99: time.Duration(w.P99) * time.Microsecond,
+		P50: time.Duration(w.P50) * time.Microsecond, Failed: w.Failed.perColor(),
 	}
 }
 
-// pair is blue, green.
+// pair contains the values for blue and green.
 type pair [2]int64
 
 func pairOf(p sdk.PerColor[int64]) pair { return pair{p.Blue, p.Green} }
 
 func (p pair) perColor() sdk.PerColor[int64] { return sdk.PerColor[int64]{Blue: p[0], Green: p[1]} }
 
-// marshal writes a report.
+// marshal returns a report as JSON.
 func marshal(r *sdk.Report) (string, error) {
 	id := r.Identity
 	color, err := id.Color.MarshalText()
@@ -151,7 +157,7 @@ func marshal(r *sdk.Report) (string, error) {
 	for _, c := range r.Channels {
 		w.Channels = append(w.Channels, wireChannel{
 			Name: c.Channel, Revision: c.Revision, Hash: short(c.Hash), Converged: c.Converged, Blind: shortList(c.Blind),
-			InFlight: pairOf(c.InFlight), Starts: pairOf(c.Starts), Work: worksOf(c.Work), Load: loadOf(c.Load),
+			InFlight: pairOf(c.InFlight), Starts: pairOf(c.Starts), Work: worksOf(c.Work), Load: loadOf(c.Load), Undecided: c.Undecided,
 		})
 	}
 	for _, x := range r.Uncoloured[:min(len(r.Uncoloured), maxSightings)] {
@@ -168,7 +174,7 @@ func marshal(r *sdk.Report) (string, error) {
 	return strings.TrimSuffix(b.String(), "\n"), nil
 }
 
-// unmarshal reads a report of this version or a later one.
+// unmarshal parses a report of this version or a later one.
 func unmarshal(text string) (sdk.Report, error) {
 	var w wire
 	if err := json.Unmarshal([]byte(text), &w); err != nil {
@@ -178,7 +184,7 @@ func unmarshal(text string) (sdk.Report, error) {
 		return sdk.Report{}, fmt.Errorf("report: version %d", w.Version)
 	}
 	if w.Service == "" || w.Boot == "" {
-		return sdk.Report{}, errors.New("report: it does not say whose it is")
+		return sdk.Report{}, errors.New("report: it has no identity")
 	}
 	color, err := sdk.ParseColor(w.Color)
 	if err != nil {
@@ -193,7 +199,7 @@ func unmarshal(text string) (sdk.Report, error) {
 	for _, c := range w.Channels {
 		r.Channels = append(r.Channels, sdk.ChannelReport{
 			Channel: c.Name, Revision: c.Revision, Hash: c.Hash, Converged: c.Converged, Blind: c.Blind,
-			InFlight: c.InFlight.perColor(), Starts: c.Starts.perColor(), Work: works(c.Work), Load: c.Load.load(),
+			InFlight: c.InFlight.perColor(), Starts: c.Starts.perColor(), Work: works(c.Work), Load: c.Load.load(), Undecided: c.Undecided,
 		})
 	}
 	for _, x := range w.Uncoloured {
@@ -218,7 +224,7 @@ func moment(ms int64) time.Time {
 	return time.UnixMilli(ms)
 }
 
-// shortList keeps the first of a long list and says how many more there are.
+// shortList returns the first entries of a long list and the number of the omitted ones.
 func shortList(list []string) []string {
 	if len(list) == 0 {
 		return nil
@@ -233,7 +239,7 @@ func shortList(list []string) []string {
 	return out
 }
 
-// short cuts a long text at the end of a rune.
+// short truncates a long text at a rune boundary.
 func short(s string) string {
 	s = strings.ToValidUTF8(s, "?")
 	if len(s) <= maxText {

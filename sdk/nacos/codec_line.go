@@ -2,8 +2,8 @@ package nacos
 
 import "github.com/bluegreen-go/bluegreen/sdk"
 
-// wireLine is an [sdk.LineReport]. Nothing is left out of it: a set without units may be
-// removed.
+// wireLine is an [sdk.LineReport] with all of its version sets: a set that is missing here counts
+// as unused and may be deleted.
 type wireLine struct {
 	Name     string      `json:"n"`
 	Revision int64       `json:"r,omitempty"`

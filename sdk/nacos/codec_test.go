@@ -38,12 +38,13 @@ func drawCounts(t *rapid.T, label string) sdk.PerColor[int64] {
 	return sdk.PerColor[int64]{Blue: rapid.Int64().Draw(t, label), Green: rapid.Int64().Draw(t, label)}
 }
 
-// drawLoad draws what has one decimal, as it is written.
+// drawLoad draws values with one decimal, like the written ones.
 func drawLoad(t *rapid.T) sdk.Load {
 	tenths := func(label string) float64 { return float64(rapid.IntRange(0, 1<<30).Draw(t, label)) / 10 }
 	return sdk.Load{
 		Revision: rapid.Int64().Draw(t, "measured at"), Started: sdk.PerColor[float64]{Blue: tenths("blue"), Green: tenths("green")},
 		Peak: tenths("peak"), P99: time.Duration(rapid.IntRange(0, 1<<40).Draw(t, "p99")) * time.Microsecond, Drawn: sdk.PerColor[float64]{Blue: tenths("blue drawn"), Green: tenths("green drawn")}, InFlight: tenths("mean"), PeakInFlight: tenths("most"), Errors: drawCounts(t, "errors"), Warnings: drawCounts(t, "warnings"),
+		P50: time.Duration(rapid.IntRange(0, 1<<40).Draw(t, "p50")) * time.Microsecond, Failed: drawCounts(t, "failed"),
 	}
 }
 
@@ -87,7 +88,7 @@ func drawReport(t *rapid.T) sdk.Report {
 
 const nacosLimit = 1024
 
-// metadataUnits counts as the server does.
+// metadataUnits counts the length like the server.
 func metadataUnits(m map[string]string) (n int) {
 	for k, v := range m {
 		n += len(utf16.Encode([]rune(k))) + len(utf16.Encode([]rune(v)))
@@ -101,7 +102,7 @@ func TestReportRoundTrip(t *testing.T) {
 		least := rapid.IntRange(0, 8).Draw(t, "least")
 		parts, err := encode(&want, least)
 		if err != nil {
-			t.Skip(err.Error()) // beyond what Nacos can take
+			t.Skip(err.Error()) // exceeds the limit of Nacos
 		}
 		if len(parts) < least {
 			t.Errorf("%d parts, want at least %d", len(parts), least)
@@ -122,7 +123,7 @@ func TestReportRoundTrip(t *testing.T) {
 	})
 }
 
-// bigReport is as big as reports get: 32 channels, all with long blind lists.
+// bigReport returns a report of the maximum size: 32 channels, all with long blind lists.
 func bigReport(seq int64) sdk.Report {
 	r := sdk.Report{Identity: sdk.Identity{Service: "order", Color: sdk.Blue, Boot: "0123456789ab"}, Seq: seq, Origin: sdk.FromSource, Index: 9}
 	for i := range 32 {
@@ -329,8 +330,8 @@ func TestEncodeRefuses(t *testing.T) {
 	}
 }
 
-// The work of many jobs is cut to the bound of a report; none that is not quiet is
-// lost in it, and the sums stay.
+// The work of many jobs is shortened to the limit of a report. All work that is not quiet stays
+// visible, and the sums stay correct.
 func TestManyWorks(t *testing.T) {
 	var list []sdk.Work
 	for i := range 3 * maxWorks {

@@ -7,8 +7,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// maxWorks bounds how much of a process's own work is named; the rest of a kind is
-// one entry with the sums.
+// maxWorks limits the number of entries for the process's own work. The remaining entries of each
+// kind are summed up in one.
 const maxWorks = 24
 
 // wireWork is an [sdk.Work].
@@ -23,7 +23,7 @@ type wireWork struct {
 	State    string `json:"t,omitempty"`
 }
 
-// worksOf names what is not quiet first: it is what somebody looks for.
+// worksOf puts entries that are not quiet first, because they block the drain.
 func worksOf(list []sdk.Work) []wireWork {
 	list = slices.Clone(list)
 	slices.SortStableFunc(list, func(a, b sdk.Work) int {
@@ -42,8 +42,8 @@ func worksOf(list []sdk.Work) []wireWork {
 	return append(out, sums(list[len(out):])...)
 }
 
-// sums is one entry for each kind, which is drained if all are, and as far as the
-// one that is furthest behind.
+// sums returns one entry for each kind. It is drained only if all entries of the kind are, and
+// its revision is the lowest of them.
 func sums(rest []sdk.Work) (out []wireWork) {
 	for len(rest) > 0 {
 		kind, n := rest[0].Kind, 0

@@ -1,76 +1,77 @@
 package nacos
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/nacostls"
+	"github.com/bluegreen-go/bluegreen/internal/input/address"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// DefaultTimeout is how long Nacos may take for one request.
+// DefaultTimeout is the default timeout of one request to Nacos.
 const DefaultTimeout = 3 * time.Second
 
 const (
 	defaultPort = 8848
-	grpcOffset  = 1000 // the port that clients talk to, above the one that is configured
+	grpcOffset  = 1000 // offset of the gRPC port from the configured port
 )
 
-// Config says where Nacos is and who asks. Address or Endpoint must be set. It
-// prints without its secrets. [ConfigFromEnv] reads one from the environment.
+// Config configures the connection to Nacos. Address or Endpoint must be set. Printing a Config
+// does not reveal its secrets. [ConfigFromEnv] reads a Config from the environment.
 type Config struct {
-	// Address is host:port, or several with commas between them; the port is
-	// the HTTP one and defaults to 8848. gRPC is 1000 above.
+	// Address is host:port, or several of these separated by commas or semicolons. The port is
+	// the HTTP port and defaults to 8848; the gRPC port is 1000 higher. An address may also be a
+	// URL: its scheme and path then set Scheme and ContextPath, unless these fields are set.
 	Address string
-	// Endpoint is the host:port of an address server that lists the servers,
-	// as cloud offerings have it. It is used if Address is empty.
+	// Endpoint is the host:port of an address server that returns the list of Nacos servers, as
+	// cloud providers offer it. It is used if Address is empty.
 	Endpoint string
-	// Namespace is the namespace id; empty is the public one.
+	// Namespace is the namespace ID; empty is the public namespace.
 	Namespace string
-	// Group is the group of rules and reports; empty is [sdk.Group].
+	// Group is the group for rules and reports; empty is [sdk.Group].
 	Group string
-	// Username and Password log in at Nacos, if it asks for that.
+	// Username and Password are the login, if Nacos requires one.
 	Username, Password string
-	// AccessKey and SecretKey sign requests, as cloud offerings have it.
+	// AccessKey and SecretKey sign requests, as some cloud providers require.
 	AccessKey, SecretKey string
-	// ContextPath is that of the server's HTTP API; empty is /nacos.
+	// ContextPath is the path of the server's HTTP API; empty is /nacos.
 	ContextPath string
-	// Scheme is that of the HTTP port, where a user logs in: http or https; empty
-	// is https with TLS, else http.
+	// Scheme is http or https. It applies to the HTTP port, which is used for the login. If it is
+	// empty, it is https with TLS, otherwise http.
 	Scheme string
-	// CacheDir is where a directory for nacos-sdk-go's files is made, which
-	// [Nacos.Close] removes; empty is the system's directory for temporary files.
+	// CacheDir is the parent directory for the files of nacos-sdk-go. [Open] creates a new
+	// directory there, and [Nacos.Close] removes it. Empty is the system's directory for
+	// temporary files.
 	CacheDir string
-	// LogDir makes nacos-sdk-go write warnings to a file of its own there, with
-	// whatever they contain; empty sends them to Logger.
+	// LogDir is a directory for the warnings of nacos-sdk-go. They are written there unfiltered
+	// and may contain secrets. If it is empty, the warnings go to Logger.
 	LogDir string
-	// TLS is used for the connections if its Enable is set. The server's name is
-	// the host of Address; ServerNameOverride is refused, since nacos-sdk-go
-	// ignores it. The files are read again at each new connection, and
-	// nacos-sdk-go ends the process when the key does not fit the certificate
-	// then: replace both in one step.
+	// TLS applies to all connections if its Enable is set. The server name is the host of
+	// Address; ServerNameOverride is rejected, because nacos-sdk-go ignores it. nacos-sdk-go
+	// reads the files again for each new connection. It ends the process if the key does not
+	// match the certificate, so replace both files in one step.
 	TLS constant.TLSConfig
-	// Timeout is for one request; a few may be needed where one fails. Zero is
-	// [DefaultTimeout]; it is not less than a millisecond.
+	// Timeout applies to one request; an operation may need several requests after a failure.
+	// Zero is [DefaultTimeout]; the minimum is one millisecond.
 	Timeout time.Duration
-	// Logger gets the warnings; nil is slog.Default(). nacos-sdk-go has one
-	// logger for the process, which each Open sets (unless LogDir is set).
+	// Logger receives warnings; nil is slog.Default(). nacos-sdk-go has one logger for the whole
+	// process. Each [Open] replaces it, unless LogDir is set.
 	Logger *slog.Logger
 }
 
-// ConfigError says which setting is wrong.
+// ConfigError is an error in one setting.
 type ConfigError struct {
-	Field string // of [Config], such as Address or TLS.CaFile
-	Env   string // the environment variable that the value came from; "" if none
-	Err   error  // what is wrong; it has no secrets in it
+	Field string // field of [Config], such as Address or TLS.CaFile
+	Env   string // environment variable that the value came from; "" if none
+	Err   error  // cause; it contains no secrets
 }
 
 func (e *ConfigError) Error() string {
@@ -80,15 +81,19 @@ func (e *ConfigError) Error() string {
 	return fmt.Sprintf("nacos: %s: %v", e.Field, e.Err)
 }
 
-// Unwrap returns what is wrong.
+// Unwrap returns the cause.
 func (e *ConfigError) Unwrap() error { return e.Err }
 
 func wrong(field, format string, args ...any) error {
 	return &ConfigError{Field: field, Err: fmt.Errorf(format, args...)}
 }
 
-// withDefaults fills in what is empty and names what is wrong.
+// withDefaults sets the defaults and validates the configuration.
 func (c Config) withDefaults() (Config, error) {
+	c, err := c.plain()
+	if err != nil {
+		return c, err
+	}
 	if c.Address == "" && c.Endpoint == "" {
 		return c, wrong("Address", "it is missing, and there is no Endpoint")
 	}
@@ -99,7 +104,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.Group = sdk.Group
 	}
 	if c.Namespace == constant.DEFAULT_NAMESPACE_ID {
-		c.Namespace = "" // config documents know it by this name only
+		c.Namespace = "" // the config API accepts the public namespace only as ""
 	}
 	if c.ContextPath == "" {
 		c.ContextPath = constant.DEFAULT_CONTEXT_PATH
@@ -120,6 +125,26 @@ func (c Config) withDefaults() (Config, error) {
 		return c, err
 	}
 	return c.withTLS()
+}
+
+// plain moves the scheme and context path from Address to their fields. Operators often copy an
+// address from the browser: http://host:8848/nacos. Values that are already set take precedence.
+func (c Config) plain() (Config, error) {
+	all, err := address.List(c.Address)
+	if err != nil {
+		return c, &ConfigError{Field: "Address", Err: err}
+	}
+	names := make([]string, len(all))
+	for i, a := range all {
+		names[i] = a.String()
+		if a.Scheme == nacostls.HTTPS && !c.TLS.Enable {
+			return c, wrong("Address", "%s has https, but TLS is not set: set it, or write http", a.Scheme+"://"+names[i])
+		}
+		c.Scheme = cmp.Or(c.Scheme, a.Scheme)
+		c.ContextPath = cmp.Or(c.ContextPath, a.Path)
+	}
+	c.Address = strings.Join(names, ",")
+	return c, nil
 }
 
 func (c Config) checkLogin() error {
@@ -145,17 +170,23 @@ func (c Config) withTLS() (Config, error) {
 	return c, err
 }
 
-// servers parses Address. nacos-sdk-go writes into the slice that it is given,
-// so each client gets its own.
+// servers parses Address. Each client needs its own slice, because nacos-sdk-go modifies it.
 func (c Config) servers() ([]constant.ServerConfig, error) {
 	if c.Address == "" {
 		return nil, nil
 	}
 	var servers []constant.ServerConfig
-	for address := range strings.SplitSeq(c.Address, ",") {
-		host, port, err := splitAddress(strings.TrimSpace(address))
-		if err != nil {
-			return nil, err
+	all, err := address.List(c.Address)
+	if err != nil {
+		return nil, &ConfigError{Field: "Address", Err: err}
+	}
+	for _, a := range all {
+		host, port := a.Host, uint64(cmp.Or(a.Port, defaultPort))
+		if port+grpcOffset > 65535 {
+			return nil, wrong("Address", "%s: port %d is too high: that of gRPC is %d above", a, port, grpcOffset)
+		}
+		if strings.Contains(host, ":") {
+			host = "[" + host + "]"
 		}
 		servers = append(servers, constant.ServerConfig{
 			Scheme: c.Scheme, IpAddr: host, Port: port, GrpcPort: port + grpcOffset, ContextPath: c.ContextPath,
@@ -164,24 +195,9 @@ func (c Config) servers() ([]constant.ServerConfig, error) {
 	return servers, nil
 }
 
-func splitAddress(address string) (string, uint64, error) {
-	host, text, err := net.SplitHostPort(address)
-	if err != nil {
-		host, text = address, strconv.Itoa(defaultPort)
-	}
-	port, err := strconv.ParseUint(text, 10, 16)
-	if err != nil || port == 0 || port+grpcOffset > 65535 || host == "" || strings.ContainsAny(host, "/ ") {
-		return "", 0, wrong("Address", "%q is not host:port", address)
-	}
-	if strings.Contains(host, ":") && !strings.HasPrefix(host, "[") {
-		host = "[" + host + "]"
-	}
-	return host, port, nil
-}
-
-// ClientParam is the configuration as nacos-sdk-go takes it, with everything
-// checked: for a client of one's own on the same Nacos, such as one that registers
-// services by hand. dir is for that client's files and must be its alone.
+// ClientParam returns the validated configuration in the form that nacos-sdk-go takes. Use it for
+// a separate client on the same Nacos, for example one that registers services. dir holds that
+// client's files; no other client may use it.
 func (c Config) ClientParam(dir string) (vo.NacosClientParam, error) {
 	c, err := c.withDefaults()
 	if err != nil {
@@ -195,8 +211,11 @@ func (c Config) ClientParam(dir string) (vo.NacosClientParam, error) {
 	return vo.NacosClientParam{ClientConfig: &client, ServerConfigs: servers}, nil
 }
 
-// client is the configuration of one nacos-sdk-go client with its files in dir.
-// Its snapshots are not used as answers: an error stays an error.
+// client returns the configuration of one nacos-sdk-go client with its files in dir. It disables
+// snapshots, so that an error is not replaced by an old answer.
+//
+// With a login, nacos-sdk-go (v2.3.5) checks every 5 s whether its token must be renewed. It renews
+// the token in the last fifth of the token's lifetime.
 func (c Config) client(dir string) constant.ClientConfig {
 	return constant.ClientConfig{
 		TimeoutMs: uint64(c.Timeout.Milliseconds()), NamespaceId: c.Namespace, Endpoint: c.Endpoint,

@@ -6,10 +6,12 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
-	"github.com/bluegreen-go/bluegreen/internal/tlstest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -29,6 +31,10 @@ func TestServers(t *testing.T) {
 		{"a:1, b:2", "a:1:1001 b:2:1002"},
 		{"[::1]:8848", "[::1]:8848:9848"},
 		{"", ""},
+		{"http://a:8848/", "a:8848:9848"},
+		{"nacos://a:1/nacos", "a:1:1001"},
+		{" a:1;b:2;\n", "a:1:1001 b:2:1002"},
+		{"a:1,,b:1", "a:1:1001 b:1:1001"},
 	}
 	for _, tt := range tests {
 		servers, err := Config{Address: tt.address}.servers()
@@ -43,7 +49,7 @@ func TestServers(t *testing.T) {
 			t.Errorf("%q: %v, want %s", tt.address, got, tt.want)
 		}
 	}
-	for _, address := range []string{"http://a:8848", "a:0", "a:65000", "a:x", ":8848", "a:1,,b:1", "a b:1"} {
+	for _, address := range []string{"https://a:8848", "ftp://a", "a/b", "a:0", "a:65000", "a:x", "a:", ":8848", "a b:1"} {
 		if _, err := Open(Config{Address: address, CacheDir: t.TempDir()}); err == nil {
 			t.Errorf("address %q is accepted", address)
 		}
@@ -106,12 +112,42 @@ func TestWarnings(t *testing.T) {
 	if n := strings.Count(b.String(), "Response:"); n != 1 {
 		t.Errorf("the same with another pointer is said %d times within a minute, want once", n)
 	}
+	w.Errorf("%s received error event, isRunning:false, isAbandon=false", "connectionId 17")
+	w.Error("get config from server error:ConfigQueryRequest is limited")
+	for _, line := range strings.Split(strings.TrimSpace(b.String()), "\n")[5:] {
+		if !strings.Contains(line, "level=DEBUG") {
+			t.Errorf("a healthy process logs %s", line)
+		}
+	}
 	w.Errorf("params:<%s>", `{"accessToken":"ey.jwt","password":"geheim","sk":"verborgen"}`)
 	for _, secret := range []string{"ey.jwt", "geheim", "verborgen"} {
 		if strings.Contains(b.String(), secret) {
 			t.Errorf("logged %q, with the secret %s", b.String(), secret)
 		}
 	}
+}
+
+// A message that is logged again after a minute does not make the others count as new, also when as
+// many messages are remembered as possible.
+func TestWarningsRemembered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWarnings(Config{Logger: discard()})
+		w.fresh("first")
+		<-time.After(repeatAfter / 2)
+		for i := range maxRepeats - 1 {
+			w.fresh(strconv.Itoa(i))
+		}
+		<-time.After(repeatAfter / 2)
+		if !w.fresh("first") {
+			t.Error("the first message is not logged again after a minute")
+		}
+		if w.fresh("0") {
+			t.Error("another message is logged twice within a minute")
+		}
+		if !w.fresh("new") || len(w.last) > maxRepeats {
+			t.Errorf("a new message is not logged, or %d are remembered", len(w.last))
+		}
+	})
 }
 
 func TestClientParam(t *testing.T) {
@@ -122,7 +158,7 @@ func TestClientParam(t *testing.T) {
 	if len(p.ServerConfigs) != 2 || p.ServerConfigs[1].Port != defaultPort || p.ClientConfig.NamespaceId != "ns" || p.ClientConfig.CacheDir != "dir" {
 		t.Errorf("got %+v for %+v", p.ClientConfig, p.ServerConfigs)
 	}
-	for _, c := range []Config{{}, {Address: "http://a"}} {
+	for _, c := range []Config{{}, {Address: "ftp://a"}} {
 		if _, err := c.ClientParam("dir"); err == nil {
 			t.Errorf("%v is accepted", c)
 		}

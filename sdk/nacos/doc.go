@@ -1,15 +1,14 @@
-// Package nacos keeps the rules and the agent reports in Nacos: it is the
-// [sdk.Source] and the [sdk.Reporter] of processes, and what control publishes
-// and reads reports with.
+// Package nacos stores the rules and the agent reports in Nacos. It implements [sdk.Source] and
+// [sdk.Reporter] for processes. Control uses it to publish rules and to read reports.
 //
-// Most programs need [Start] alone. Programs that hold a connection for more
-// than the rules use [Open].
+// Most programs only need [Start]. Programs that use the connection for other documents too need
+// [Open].
 //
-// Nothing here blocks on a server that is away: connections are made at first
-// use, and nacos-sdk-go, which knows no contexts, is called beside the caller,
-// who waits no longer than his context says. A call that was given up may still
-// have happened; the methods say what that means for each.
+// No function blocks because a server is unreachable. Connections are made on first use.
+// nacos-sdk-go does not support contexts, so its calls run in goroutines, and the caller returns
+// when its context ends. Such an abandoned call may still take effect; each method describes the
+// consequences.
 //
-// Publishing needs a server that honours compare-and-set, Nacos 2.3.2 or later;
-// [Nacos.SelfTest] proves it. Reading works with any Nacos 2 or 3.
+// Publishing needs a server with working compare-and-set, Nacos 2.3.2 or later; [Nacos.SelfTest]
+// verifies it. Reading works with any Nacos 2 or 3.
 package nacos

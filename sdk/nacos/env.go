@@ -2,13 +2,12 @@ package nacos
 
 import (
 	"errors"
-	"os"
-	"strconv"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// The environment variables that [ConfigFromEnv] reads, and the names that
-// [ConfigFrom] asks for.
+// The environment variables that [ConfigFromEnv] reads. [ConfigFrom] uses the same names.
 const (
 	EnvAddress     = "BLUE_GREEN_NACOS_ADDR"         // Config.Address
 	EnvEndpoint    = "BLUE_GREEN_NACOS_ENDPOINT"     // Config.Endpoint
@@ -30,14 +29,17 @@ const (
 	EnvTLSInsecure = "BLUE_GREEN_NACOS_TLS_INSECURE" // Config.TLS.TrustAll, true or false
 )
 
-// ConfigFromEnv reads the configuration from the environment; defaults holds what
-// counts where a variable is empty or not set. An address of either kind in the
-// environment replaces both of defaults. The result is checked: an error is a
-// [*ConfigError] that names the variable, and has no secrets in it.
-func ConfigFromEnv(defaults Config) (Config, error) { return ConfigFrom(os.Getenv, defaults) }
+// ConfigFromEnv returns the configuration from the environment. defaults provides the values of
+// variables that are empty or not set. If the environment sets an address or an endpoint, it
+// replaces both of these in defaults. ConfigFromEnv also validates the result. An error is a
+// [*ConfigError] that names the variable and contains no secrets.
+//
+// White space around a value and one pair of quotes are removed, because Secrets, ConfigMaps and
+// files often contain them.
+func ConfigFromEnv(defaults Config) (Config, error) { return ConfigFrom(value.Getenv, defaults) }
 
-// ConfigFrom is [ConfigFromEnv] with another place to look up the names, such as
-// flags before the environment. lookup returns "" for what is not set.
+// ConfigFrom works like [ConfigFromEnv] but calls lookup to read the variables, for example to
+// check flags before the environment. lookup returns "" for a variable that is not set.
 func ConfigFrom(lookup func(name string) string, defaults Config) (Config, error) {
 	e := environment{lookup: lookup, from: map[string]string{}}
 	c := defaults
@@ -60,14 +62,14 @@ func ConfigFrom(lookup func(name string) string, defaults Config) (Config, error
 	if err := e.check(c); err != nil {
 		return Config{}, err
 	}
-	return c, nil
+	return c.plain()
 }
 
-// environment fills in fields and remembers which variable each came from.
+// environment sets fields and records the variable that each value came from.
 type environment struct {
 	lookup func(string) string
 	from   map[string]string
-	err    error // the first
+	err    error // the first error
 }
 
 func (e *environment) text(field, name string, to *string) bool {
@@ -85,9 +87,9 @@ func (e *environment) duration(field, name string, to *time.Duration) {
 	if !e.text(field, name, &v) {
 		return
 	}
-	d, err := time.ParseDuration(v)
+	d, err := value.Duration(v)
 	if err != nil {
-		e.fail(field, name, v, "a duration such as 3s")
+		e.fail(field, name, err)
 		return
 	}
 	*to = d
@@ -98,18 +100,18 @@ func (e *environment) bool(field, name string, to *bool) bool {
 	if !e.text(field, name, &v) {
 		return false
 	}
-	b, err := strconv.ParseBool(v)
+	b, err := value.Bool(v)
 	if err != nil {
-		e.fail(field, name, v, "true or false")
+		e.fail(field, name, err)
 		return false
 	}
 	*to = b
 	return true
 }
 
-func (e *environment) fail(field, name, value, want string) {
+func (e *environment) fail(field, name string, err error) {
 	if e.err == nil {
-		e.err = &ConfigError{Field: field, Env: name, Err: errors.New(strconv.Quote(value) + " is not " + want)}
+		e.err = &ConfigError{Field: field, Env: name, Err: err}
 	}
 }
 
@@ -128,13 +130,13 @@ func (e *environment) tls(c *Config) {
 	given = e.bool("TLS.TrustAll", EnvTLSInsecure, &c.TLS.TrustAll) || given
 	if !e.bool("TLS.Enable", EnvTLS, &c.TLS.Enable) {
 		c.TLS.Enable = c.TLS.Enable || given
-	} else if !c.TLS.Enable { // off, whatever the others say
+	} else if !c.TLS.Enable { // explicitly disabled, even if other TLS variables are set
 		c.TLS.CaFile, c.TLS.CertFile, c.TLS.KeyFile, c.TLS.TrustAll = "", "", "", false
 		c.TLS.Appointed = true
 	}
 }
 
-// check reports what Open would refuse, with the variable that it came from.
+// check returns the error that Open would return, with the name of the variable.
 func (e *environment) check(c Config) error {
 	c, err := c.withDefaults()
 	if err == nil {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
-	"github.com/bluegreen-go/bluegreen/internal/tlstest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
 )
 
 func TestConfigFromEnv(t *testing.T) {
@@ -33,6 +33,9 @@ func TestConfigFromEnv(t *testing.T) {
 			Address: "a:1,b:2", Namespace: "ns", Group: "G", Username: "u", Password: "p", AccessKey: "ak", SecretKey: "sk",
 			ContextPath: "/n", Scheme: "https", Timeout: 7 * time.Second, CacheDir: "/c", LogDir: "/l",
 			TLS: constant.TLSConfig{Enable: true, CaFile: files.CA, CertFile: files.ClientCert, KeyFile: files.ClientKey},
+		}},
+		{"values as Secrets, ConfigMaps and --env-file leave them", map[string]string{EnvAddress: "http://a:1/nacos/\n", EnvNamespace: "ns\n", EnvGroup: "'G' ", EnvUsername: "u\r\n", EnvPassword: "\" p \"\n", EnvTimeout: "3 s"}, Config{}, Config{
+			Address: "a:1", Scheme: "http", ContextPath: "/nacos", Namespace: "ns", Group: "G", Username: "u", Password: " p ", Timeout: 3 * time.Second,
 		}},
 		{"defaults stay", nil, Config{Address: "a:1", Group: "G"}, Config{Address: "a:1", Group: "G"}},
 		{"an endpoint replaces an address", map[string]string{EnvEndpoint: "e:8080"}, Config{Address: "a:1"}, Config{Endpoint: "e:8080"}},
@@ -63,7 +66,7 @@ func TestConfigFromEnv(t *testing.T) {
 	}
 }
 
-// plain prints with all fields.
+// plain prints all fields.
 func plain(c Config) any {
 	type config Config
 	return config(c)
@@ -82,11 +85,12 @@ func TestConfigErrorsNameTheKey(t *testing.T) {
 		want []string
 	}{
 		{"nothing", nil, []string{"Address", EnvAddress}},
-		{"no host:port", map[string]string{EnvAddress: "http://a:8848"}, []string{"Address (from " + EnvAddress, `"http://a:8848"`}},
+		{"no host:port", map[string]string{EnvAddress: "a:x"}, []string{"Address (from " + EnvAddress, `"a:x" has no port from 1 to 65535: want host:port`}},
 		{"endpoint with a scheme", map[string]string{EnvEndpoint: "http://e"}, []string{"Endpoint (from " + EnvEndpoint}},
+		{"https without TLS in the address", map[string]string{EnvAddress: "https://a"}, []string{"Address (from " + EnvAddress, "TLS is not set"}},
 		{"no duration", map[string]string{EnvAddress: "a:1", EnvTimeout: "3"}, []string{"Timeout (from " + EnvTimeout, `"3"`}},
 		{"too short", map[string]string{EnvAddress: "a:1", EnvTimeout: "1us"}, []string{"Timeout (from " + EnvTimeout, "1µs"}},
-		{"no bool", map[string]string{EnvAddress: "a:1", EnvTLS: "on"}, []string{"TLS.Enable (from " + EnvTLS, `"on"`}},
+		{"no bool", map[string]string{EnvAddress: "a:1", EnvTLS: "ture"}, []string{"TLS.Enable (from " + EnvTLS, `"ture"`, "did you mean true?"}},
 		{"no CA file", map[string]string{EnvAddress: "a:1", EnvTLSCA: "/nowhere"}, []string{"TLS.CaFile (from " + EnvTLSCA, "/nowhere"}},
 		{"no CA in it", map[string]string{EnvAddress: "a:1", EnvTLSCA: junk}, []string{"TLS.CaFile (from " + EnvTLSCA, junk}},
 		{"no key", map[string]string{EnvAddress: "a:1", EnvTLSCA: files.CA, EnvTLSCert: files.ClientCert}, []string{"TLS.KeyFile"}},
@@ -140,8 +144,8 @@ func TestOpenNamesTheField(t *testing.T) {
 	}
 }
 
-// The variables of nacos-sdk-go itself count where TLS is not set, and are
-// checked like ours: it would end the process.
+// If TLS is not set, the variables of nacos-sdk-go itself apply. They are validated too, because
+// nacos-sdk-go would end the process on an error.
 func TestVariablesOfNacosSDK(t *testing.T) {
 	files := tlstest.New(t)
 	t.Setenv("nacos_remote_client_rpc_tls_enable", "true")

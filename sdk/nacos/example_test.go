@@ -9,8 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// A process of service order follows the rules and reports to control. Its
-// colour comes from BLUE_GREEN_COLOR.
+// A process of service order follows the rules and reports to control. BLUE_GREEN_COLOR sets its
+// colour.
 func Example() {
 	client, err := nacos.Start("order", nacos.Config{Address: "127.0.0.1:8848"})
 	if err != nil {
@@ -26,8 +26,8 @@ func Example() {
 	client.Subscribe(func(r *sdk.Rules) { log.Print("active: ", r.AnyActive()) })
 }
 
-// Control reads a document, replaces it if nobody else did meanwhile, and asks
-// who follows it.
+// Control reads a document, replaces it unless another publisher has changed it, and reads which
+// processes follow it.
 func ExampleOpen() {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
@@ -55,7 +55,7 @@ func ExampleOpen() {
 		return
 	}
 	if err := n.Publish(ctx, sdk.ChannelDataID("checkout"), doc, old); err != nil {
-		log.Print(err) // nacos.ErrConflict: read again and think again
+		log.Print(err) // nacos.ErrConflict: read the document again and repeat the change
 		return
 	}
 	agents, err := n.Agents(ctx)

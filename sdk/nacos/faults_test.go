@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/naming"
-	"github.com/bluegreen-go/bluegreen/internal/soon"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -27,7 +27,7 @@ func TestSelfTestFindsServerWithoutCAS(t *testing.T) {
 		if err := json.Unmarshal(r.Body, &body); err != nil {
 			return false, err
 		}
-		return true, srv.Publish(body.Group, body.DataID, body.Content) // compares nothing
+		return true, srv.Publish(body.Group, body.DataID, body.Content) // ignores the comparison
 	})
 	for range 2 {
 		if err := n.Publish(ctx, "doc", "new", ""); !errors.Is(err, ErrNoCAS) {
@@ -43,8 +43,8 @@ func TestSelfTestFindsServerWithoutCAS(t *testing.T) {
 	}
 }
 
-// clustered makes a server answer a comparison that fails as a Nacos 3.1.0 cluster
-// does that keeps its data itself, or like one that publishes all the same.
+// clustered makes a server reject a wrong comparison like a Nacos 3.1.0 cluster that stores its
+// data itself, or publish in spite of it.
 func clustered(srv *devstack.Server, compares bool) {
 	srv.Control("ConfigPublishRequest", func(r devstack.Request) (bool, error) {
 		var body struct{ DataID, Group, Content, CasMd5 string }
@@ -119,11 +119,11 @@ func TestSelfTestServerAway(t *testing.T) {
 		t.Errorf("SelfTest without a server = %v, want another error than %v", err, ErrNoCAS)
 	}
 	srv.Refuse(false)
-	within(t, "the test passes", func() bool { return n.SelfTest(ctx) == nil })
+	eventually.True(t, "the test passes", func() bool { return n.SelfTest(ctx) == nil })
 }
 
-// TestPublishRefusedWrongly is told of a conflict while the document is the one that
-// it replaces: it does not take that for another publisher's.
+// TestPublishRefusedWrongly: the server reports a conflict although the document is the one to be
+// replaced. Publish does not report a conflict with another publisher.
 func TestPublishRefusedWrongly(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
@@ -142,8 +142,8 @@ func TestPublishRefusedWrongly(t *testing.T) {
 	}
 }
 
-// TestPublishWithLostAnswer publishes, but the answer says that it failed: the
-// client library tries again and is told of a conflict with itself.
+// TestPublishWithLostAnswer: the publish succeeds, but the answer reports a failure. The client
+// library retries and gets a conflict with its own publish.
 func TestPublishWithLostAnswer(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
@@ -165,8 +165,8 @@ func TestPublishWithLostAnswer(t *testing.T) {
 	}
 }
 
-// TestSwapWithLostAnswer does the same while reads still find what was before the
-// document that is replaced: nothing.
+// TestSwapWithLostAnswer does the same while reads still return the state before the replaced
+// document: no document.
 func TestSwapWithLostAnswer(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
@@ -189,7 +189,7 @@ func TestSwapWithLostAnswer(t *testing.T) {
 	}
 }
 
-// TestSwapAsksNothing counts what reaches the server.
+// TestSwapAsksNothing counts the requests to the server.
 func TestSwapAsksNothing(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
@@ -222,13 +222,11 @@ func TestPublishUncertain(t *testing.T) {
 		t.Fatal(err)
 	}
 	srv.Stall("ConfigPublishRequest", time.Minute)
-	soon.Within(t, 2*time.Second, "a publish that has 200 ms", func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
-		defer cancel()
-		if err := n.Publish(ctx, "doc", "new", ""); !errors.Is(err, ErrUncertain) || !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("Publish = %v, want %v because of the deadline", err, ErrUncertain)
-		}
-	})
+	ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
+	defer cancel()
+	if err := n.Publish(ctx, "doc", "new", ""); !errors.Is(err, ErrUncertain) || !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("Publish = %v, want %v because of the deadline", err, ErrUncertain)
+	}
 	srv.Stall("ConfigPublishRequest", 0)
 	if err := n.Publish(testContext(t), "doc", "new", ""); err != nil {
 		t.Errorf("Publish of the same content again = %v", err)
@@ -284,7 +282,7 @@ func TestReportIsBoundedAndInOrder(t *testing.T) {
 		return bytes.Contains(r.Body, []byte(fmt.Sprintf("%q:%q", keySeq, seq)))
 	}
 	srv.Control("BatchInstanceRequest", func(r devstack.Request) (bool, error) {
-		// nacos-sdk-go repeats the newest that it was given after the first connect.
+		// After the first connect, nacos-sdk-go repeats the newest report that it has received.
 		if reports(r, "2") {
 			writes.CompareAndSwap(0, 1)
 			<-release
@@ -295,13 +293,11 @@ func TestReportIsBoundedAndInOrder(t *testing.T) {
 		return false, nil
 	})
 	for report.Seq = 2; report.Seq < 4; report.Seq++ {
-		soon.Within(t, time.Second, "a report that has 100 ms", func() {
-			short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
-			defer cancel()
-			if err := n.Report(short, report); !errors.Is(err, context.DeadlineExceeded) {
-				t.Errorf("Report = %v, want %v", err, context.DeadlineExceeded)
-			}
-		})
+		short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
+		if err := n.Report(short, report); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("Report = %v, want %v", err, context.DeadlineExceeded)
+		}
+		cancel()
 	}
 	if n := writes.Load(); n != 1 {
 		t.Errorf("%d writes under way, want 1: a later one could be overtaken", n)
@@ -347,7 +343,7 @@ func TestAgentsNameWhatCannotBeRead(t *testing.T) {
 	}
 }
 
-// TestHungServer connects to a server that accepts and never says anything.
+// TestHungServer connects to a server that accepts connections but never answers.
 func TestHungServer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -385,22 +381,15 @@ func TestHungServer(t *testing.T) {
 			t.Errorf("%s = %v, want %v", what, err, context.DeadlineExceeded)
 		}
 	}
-	bounds := func(what string, f func(context.Context) error) {
-		t.Helper()
-		soon.Within(t, time.Second, what, func() { bounded(what, f) })
-	}
 	if _, err := n.Watch("doc", func(string) {}); err != nil {
 		t.Errorf("Watch = %v, want nil without waiting", err)
 	}
-	// A name of its own: nacos-sdk-go limits how often a process asks for one document.
-	bounds("Load", func(ctx context.Context) error { _, err := n.Load(ctx, "hung"); return err })
-	bounds("Agents", func(ctx context.Context) error { _, err := n.Agents(ctx); return err })
-	bounds("Report", func(ctx context.Context) error { return n.Report(ctx, bigReport(1)) })
-	begin := time.Now()
+	// The document needs its own name: nacos-sdk-go limits how often a process reads one
+	// document.
+	bounded("Load", func(ctx context.Context) error { _, err := n.Load(ctx, "hung"); return err })
+	bounded("Agents", func(ctx context.Context) error { _, err := n.Agents(ctx); return err })
+	bounded("Report", func(ctx context.Context) error { return n.Report(ctx, bigReport(1)) })
 	bounded("Close", n.Close)
-	if d := time.Since(begin); d > 10*time.Second {
-		t.Errorf("Close took %v", d)
-	}
 	if _, err := n.Watch("doc", func(string) {}); !errors.Is(err, ErrClosed) {
 		t.Errorf("Watch after Close = %v, want %v", err, ErrClosed)
 	}

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// warnings passes nacos-sdk-go's warnings and errors on to slog and drops the
-// rest: at info it logs every registration in full. Its warnings are debug here,
-// its errors are warnings, and what it repeats is passed on once a minute.
+// warnings forwards warnings and errors of nacos-sdk-go to slog and drops the other messages: at
+// level info, nacos-sdk-go logs every registration in full. Its warnings become level debug, its
+// errors become warnings. A repeated message is logged at most once a minute.
 type warnings struct {
 	to      *slog.Logger
 	secrets []string
@@ -23,7 +23,7 @@ type warnings struct {
 
 const (
 	repeatAfter = time.Minute
-	maxRepeats  = 256 // texts that are remembered
+	maxRepeats  = 256 // number of messages that are remembered
 )
 
 func newWarnings(c Config) *warnings {
@@ -53,20 +53,28 @@ func (w *warnings) Errorf(format string, args ...any) {
 	w.log(slog.LevelWarn, fmt.Sprintf(format, args...))
 }
 
+// harmless matches errors of a healthy process: the end of the connection of a closed client, and a
+// read that is repeated because nacos-sdk-go limits their number.
+var harmless = regexp.MustCompile(`isRunning:false|ConfigQueryRequest is limited`)
+
 func (w *warnings) log(level slog.Level, text string) {
 	text = w.clean(text)
+	if harmless.MatchString(text) {
+		level = slog.LevelDebug
+	}
 	if w.fresh(varying.ReplaceAllString(text, "")) {
 		w.to.Log(context.Background(), level, "nacos: "+text)
 	}
 }
 
-// tokens is what nacos-sdk-go logs of a login with the parameters of a request.
+// tokens matches the access token that nacos-sdk-go logs after a login with the parameters of a
+// request.
 var tokens = regexp.MustCompile(`(accessToken"?[:=]"?)[^"&\s,}]+`)
 
-// varying is what makes another text of the same message.
+// varying matches the parts that differ between repetitions of the same message.
 var varying = regexp.MustCompile(`0x[0-9a-f]+|"timestamp":"[^"]*"`)
 
-// clean takes the secrets out.
+// clean removes the secrets from the text.
 func (w *warnings) clean(text string) string {
 	for _, s := range w.secrets {
 		text = strings.ReplaceAll(text, s, hidden)
@@ -79,10 +87,11 @@ func (w *warnings) fresh(text string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := time.Now()
-	if at, ok := w.last[text]; ok && now.Sub(at) < repeatAfter {
+	at, known := w.last[text]
+	if known && now.Sub(at) < repeatAfter {
 		return false
 	}
-	if len(w.last) >= maxRepeats {
+	if !known && len(w.last) >= maxRepeats {
 		clear(w.last)
 	}
 	w.last[text] = now

@@ -11,19 +11,19 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
-	"github.com/bluegreen-go/bluegreen/internal/attempt"
-	"github.com/bluegreen-go/bluegreen/internal/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// memberLimit is how long one member of a cluster is waited for while others have
-// answered.
+// memberLimit is the timeout for one member of a cluster, so that a slow member does not delay
+// the result.
 const memberLimit = 2 * time.Second
 
-// members are connections to each server of a cluster that is configured by its
-// members' addresses, to read agents with: each member has the newest report of the
-// processes that are connected to it, and what it was told by the others may be old
-// for minutes (3.1.0). There are none for a single server.
+// members are connections to the single servers of a cluster, used to read agent reports. They
+// exist only if the configuration lists the addresses of several members. Each member has the
+// newest reports of the processes that are connected to it. Its copies of other reports may be
+// outdated for minutes (3.1.0).
 type members []*attempt.Lazy[*naming.Client]
 
 func (n *Nacos) newMembers(servers []constant.ServerConfig) (m members) {
@@ -44,8 +44,8 @@ func (m members) shut(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// lookAt asks every member and takes the newest report of each process. A member
-// that does not answer is passed over, unless none does.
+// lookAt queries every member and returns the newest report of each process. It ignores members
+// that do not answer. If no member answers, it returns an error.
 func (n *Nacos) lookAt(ctx context.Context, m members) (view, error) {
 	views, errs := make([]view, len(m)), make([]error, len(m))
 	var wg sync.WaitGroup
@@ -67,7 +67,7 @@ func (n *Nacos) lookAt(ctx context.Context, m members) (view, error) {
 	return merge(views), nil
 }
 
-// merge is the newest of what several views say of each process.
+// merge returns the newest report of each process from several views.
 func merge(views []view) view {
 	services, newest := map[string]bool{}, map[string]sdk.Report{}
 	var broken []error

@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Two servers that tell each other nothing stand for two members of a cluster that
-// tell each other late: control reads the newest report of each process, whichever
-// member has it, and goes on without a member that is gone.
+// Two independent servers represent two cluster members that replicate late. Control reads the
+// newest report of each process from either member, and continues if one member is unavailable.
 func TestAgentsOfACluster(t *testing.T) {
 	servers := []*devstack.Server{devstack.RunT(t), devstack.RunT(t)}
 	ctx := testContext(t)
@@ -23,7 +23,7 @@ func TestAgentsOfACluster(t *testing.T) {
 		}
 	}
 	report(servers[0], "moved", 7)
-	report(servers[1], "moved", 6) // what the other member was told before
+	report(servers[1], "moved", 6) // the outdated copy of the other member
 	report(servers[0], "first", 1)
 	report(servers[1], "second", 1)
 	cfg := testConfig(t, servers[0])
@@ -32,7 +32,7 @@ func TestAgentsOfACluster(t *testing.T) {
 	seen := func() map[string]int64 {
 		reports, err := n.Agents(ctx)
 		if err != nil {
-			t.Log(err) // not connected yet, or not any more
+			t.Log(err) // not connected yet, or disconnected
 			return nil
 		}
 		seqs := map[string]int64{}
@@ -41,17 +41,17 @@ func TestAgentsOfACluster(t *testing.T) {
 		}
 		return seqs
 	}
-	within(t, "both members' reports, the newest of each", func() bool {
+	eventually.True(t, "both members' reports, the newest of each", func() bool {
 		got := seen()
 		return len(got) == 3 && got["moved"] == 7 && got["first"] == 1 && got["second"] == 1
 	})
 	servers[1].Refuse(true)
-	within(t, "those of the member that is there", func() bool {
+	eventually.True(t, "those of the member that is there", func() bool {
 		got := seen()
 		return len(got) == 2 && got["moved"] == 7 && got["first"] == 1
 	})
 	servers[0].Refuse(true)
-	within(t, "an error, since none is there", func() bool {
+	eventually.True(t, "an error, since none is there", func() bool {
 		short, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		_, err := n.Agents(short)
@@ -59,5 +59,5 @@ func TestAgentsOfACluster(t *testing.T) {
 	})
 	servers[0].Refuse(false)
 	servers[1].Refuse(false)
-	within(t, "all of them once both are back", func() bool { return len(seen()) == 3 })
+	eventually.True(t, "all of them once both are back", func() bool { return len(seen()) == 3 })
 }

@@ -15,30 +15,30 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/logger"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/attempt"
-	"github.com/bluegreen-go/bluegreen/internal/nacosprobe"
-	"github.com/bluegreen-go/bluegreen/internal/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrClosed is returned by everything after [Nacos.Close].
+// ErrClosed is returned by all methods after [Nacos.Close].
 var ErrClosed error = permanent("nacos: closed")
 
-// permanent is an error that waiting does not mend.
+// permanent is an error that a retry cannot fix.
 type permanent string
 
 // Error implements error.
 func (p permanent) Error() string { return string(p) }
 
-// Is makes it an [sdk.ErrPermanent].
+// Is makes the error match [sdk.ErrPermanent].
 func (permanent) Is(target error) bool { return target == sdk.ErrPermanent }
 
-// Nacos is a connection to one Nacos. Its methods may be called concurrently.
-// It implements [sdk.Source] and is what control publishes and reads with.
+// Nacos is a connection to a Nacos server or cluster. Its methods may be called concurrently. It
+// implements [sdk.Source]. Control also publishes rules and reads reports with it.
 type Nacos struct {
 	cfg      Config
-	dir      string // nacos-sdk-go's files, of this value alone
+	dir      string // files of nacos-sdk-go; used only by this value
 	config   *attempt.Lazy[config_client.IConfigClient]
 	servers  []constant.ServerConfig
 	reader   *attempt.Lazy[*naming.Client]
@@ -46,13 +46,14 @@ type Nacos struct {
 	reporter *Reporter
 	watch    watchers
 	proof    proof
+	versions versions
 	probe    *nacosprobe.Prober
 }
 
 var _ sdk.Source = (*Nacos)(nil)
 
-// Open returns a connection that is made at first use: it does not wait for the
-// server. End it with [Nacos.Close].
+// Open returns a connection. It does not wait for the server: the connection is made on first
+// use. Call [Nacos.Close] to end it.
 func Open(cfg Config) (*Nacos, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -65,8 +66,8 @@ func Open(cfg Config) (*Nacos, error) {
 	if cfg.LogDir == "" {
 		logger.SetLogger(newWarnings(cfg))
 	}
-	// Its own directory, because nacos-sdk-go takes what it finds there for what
-	// the caller knows already, and then does not call back.
+	// Each connection needs its own directory. nacos-sdk-go assumes that the caller already knows
+	// the documents that it finds there, and then does not call back.
 	if cfg.CacheDir != "" {
 		if err := os.MkdirAll(cfg.CacheDir, 0o750); err != nil {
 			return nil, err
@@ -90,11 +91,14 @@ func Open(cfg Config) (*Nacos, error) {
 	return n, nil
 }
 
-// openConfig makes the config client. The documents that are watched are listened
-// to before anybody can read with it: then a first answer comes in milliseconds
-// instead of seconds, and nothing is missed between reading and listening.
+// openConfig creates the config client. It starts to listen to the watched documents before any
+// read. Then the first answer arrives in milliseconds instead of seconds, and no change is lost
+// between reading and listening.
 func (n *Nacos) openConfig() (config_client.IConfigClient, error) {
 	client := n.cfg.client(filepath.Join(n.dir, "rules"))
+	if err := naming.CheckEndpoint(client); err != nil {
+		return nil, err
+	}
 	c, err := clients.NewConfigClient(vo.NacosClientParam{ClientConfig: &client, ServerConfigs: n.servers})
 	if err != nil {
 		return nil, fmt.Errorf("nacos: %w", err)
@@ -106,13 +110,12 @@ func (n *Nacos) openConfig() (config_client.IConfigClient, error) {
 	return c, nil
 }
 
-// limitPause is the pause after nacos-sdk-go refused to read a document a sixth
-// time in a second.
+// limitPause is the pause after nacos-sdk-go has rejected a read, because it allows five reads of
+// a document per second.
 const limitPause = 200 * time.Millisecond
 
-// Load returns a document as it is now; "" if there is none. It reads each
-// document at most five times a second, for the whole process, and waits when
-// asked more often.
+// Load returns the current content of a document; "" if it does not exist. In the whole process,
+// it can read each document at most five times a second. Further calls wait.
 func (n *Nacos) Load(ctx context.Context, dataID string) (string, error) {
 	client, err := n.config.Get(ctx)
 	if err != nil {
@@ -135,16 +138,16 @@ func (n *Nacos) loadError(ctx context.Context, dataID string, err error) error {
 	return fmt.Errorf("nacos: load %s from %s: %w", dataID, n.cfg.where(), n.explain(ctx, err))
 }
 
-// passing reports an answer that is another one a moment later: nacos-sdk-go's own
-// limit of reads, and a document that the server is just writing.
+// passing reports whether an error disappears after a moment: the read limit of nacos-sdk-go, or
+// a document that the server is writing at this time.
 func passing(err error) bool {
 	return strings.Contains(err.Error(), "is limited") || strings.Contains(err.Error(), "being modified")
 }
 
-// Close withdraws the report, ends watching and closes the connections. It waits
-// for that no longer than ctx, since nacos-sdk-go can hang where the server is
-// away, and says so. A connection that nacos-sdk-go makes anew at that moment can
-// stay until the process ends. Later calls do nothing.
+// Close withdraws the report, stops all watches and closes the connections. It waits no longer
+// than ctx allows, because nacos-sdk-go can hang if the server is unreachable; it then returns an
+// error. If nacos-sdk-go reconnects at that moment, the new connection can stay open until the
+// process ends. Further calls do nothing.
 func (n *Nacos) Close(ctx context.Context) error {
 	n.watch.close()
 	n.probe.Close()

@@ -12,30 +12,13 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const patience = time.Minute
-
-// within polls until ok holds.
-func within(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.NewTimer(patience)
-	defer deadline.Stop()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline.C:
-			t.Fatalf("not within %v: %s", patience, what)
-		case <-tick.C:
-		}
-	}
-}
-
-// testContext is for all that a test asks: it may wait several times before.
+// testContext returns a context for all requests of a test.
 func testContext(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*eventually.Limit)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -61,7 +44,7 @@ func open(t testing.TB, cfg Config) *Nacos {
 	return n
 }
 
-// seen collects what a watcher was told.
+// seen collects the contents that a watcher receives.
 type seen struct {
 	mu  sync.Mutex
 	all []string
@@ -96,7 +79,7 @@ func TestPublishLoadWatch(t *testing.T) {
 	if err := n.Publish(ctx, "doc", "one", ""); err != nil {
 		t.Fatal(err)
 	}
-	within(t, "both watchers see one", func() bool { return first.has("one") && second.has("one") })
+	eventually.True(t, "both watchers see one", func() bool { return first.has("one") && second.has("one") })
 	if got, err := n.Load(ctx, "doc"); got != "one" || err != nil {
 		t.Fatalf("Load = %q, %v, want one", got, err)
 	}
@@ -104,7 +87,7 @@ func TestPublishLoadWatch(t *testing.T) {
 	if err := n.Publish(ctx, "doc", "two", "one"); err != nil {
 		t.Fatal(err)
 	}
-	within(t, "the second watcher sees two", func() bool { return second.has("two") })
+	eventually.True(t, "the second watcher sees two", func() bool { return second.has("two") })
 	if first.has("two") {
 		t.Error("a stopped watcher was called")
 	}
@@ -112,7 +95,7 @@ func TestPublishLoadWatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	srv.RemoveConfig(sdk.Group, "doc")
-	within(t, "a watcher that came back sees the deletion", func() bool { return first.has("") })
+	eventually.True(t, "a watcher that came back sees the deletion", func() bool { return first.has("") })
 }
 
 func TestPublishConflicts(t *testing.T) {
@@ -196,7 +179,7 @@ func TestReportAndAgents(t *testing.T) {
 	if err := n.Close(ctx); err != nil {
 		t.Fatal(err)
 	}
-	within(t, "the agent is gone", func() bool {
+	eventually.True(t, "the agent is gone", func() bool {
 		got, err := control.Agents(ctx)
 		return err == nil && len(got) == 0
 	})

@@ -10,27 +10,27 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Nacos refuses an instance whose metadata, keys and values together, are longer
-// than 1024 UTF-16 units. A report is therefore cut into parts, one instance each.
+// Nacos rejects an instance if the keys and values of its metadata together are longer than 1024
+// UTF-16 units. A report is therefore split into parts, and each part is one instance.
 const (
 	maxUnits = 1000
 	maxParts = 128
 )
 
-// Keys of a part's metadata.
+// Metadata keys of a part.
 const (
-	keyPart  = "p" // 1…
+	keyPart  = "p" // number of the part, from 1
 	keyParts = "n"
 	keySeq   = "s"
 	keyBoot  = "b"
-	keyData  = "d" // a piece of the text; missing in a part that pads
+	keyData  = "d" // piece of the text; missing in a part that only keeps the count
 )
 
-// errParts says that what a process published is not one whole report.
+// errParts means that the parts of a process do not form one complete report.
 var errParts = errors.New("parts are missing or do not belong together")
 
-// encode writes a report as at least least parts: a count that never shrinks
-// leaves no part of an older report behind.
+// encode splits a report into parts, but into no fewer than least. The count never decreases, so
+// that no part of an older report remains.
 func encode(r *sdk.Report, least int) ([]map[string]string, error) {
 	text, err := marshal(r)
 	if err != nil {
@@ -58,7 +58,7 @@ func encode(r *sdk.Report, least int) ([]map[string]string, error) {
 	return parts, nil
 }
 
-// units is the length of s as Nacos counts it.
+// units returns the length of s as Nacos counts it.
 func units(s string) int {
 	n := 0
 	for _, r := range s {
@@ -82,8 +82,9 @@ func split(s string, limit int) []string {
 	return append(pieces, s[begin:])
 }
 
-// decode puts the parts that one process published together. Around a reconnect
-// there can be parts of two reports: the newest counts, and only as a whole.
+// decode returns the report in the parts that one process has published. After a reconnect, the
+// parts of two reports can be present. decode uses only the newest report, and only if it is
+// complete.
 func decode(parts []map[string]string) (sdk.Report, error) {
 	newest := int64(-1)
 	var pieces []string

@@ -11,43 +11,46 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Errors of publishing.
+// Errors of publish operations.
 var (
-	// ErrConflict says that the document is not what the caller replaces. It
-	// wraps [sdk.ErrConflict].
+	// ErrConflict means that the current document is not the one that the caller wants to
+	// replace. It wraps [sdk.ErrConflict].
 	ErrConflict = fmt.Errorf("nacos: %w", sdk.ErrConflict)
-	// ErrUncertain says that a publish may have happened, or may yet happen.
+	// ErrUncertain means that the publish may have succeeded, or may still succeed.
 	ErrUncertain = errors.New("nacos: it is not known whether the document was published")
-	// ErrNoCAS says that the server ignores compare-and-set: Nacos before 2.3.2.
-	ErrNoCAS error = permanent("nacos: the server publishes over a document that was changed meanwhile (Nacos 2.3.2 or later is needed)")
+	// ErrNoCAS means that the server ignores compare-and-set: Nacos before 2.3.2.
+	ErrNoCAS error = permanent("nacos: the server ignores compare-and-set (Nacos 2.3.2 or later is needed)")
 	// errRefused is for answers without a reason.
 	errRefused error = permanent("refused by the server without a reason")
 )
 
 const (
-	absent      = "absent"        // as an md5 it is never right, so that only a missing document can be replaced
-	settleLimit = 2 * time.Second // how long a read may lag behind a publish
+	absent      = "absent"        // never equals an MD5 sum, so the publish succeeds only if the document does not exist
+	settleLimit = 2 * time.Second // maximum delay until a read returns a publish
 	settlePause = 250 * time.Millisecond
 )
 
-// Publish replaces the document old by content; old "" means that there must be
-// none. It returns [ErrConflict] if the document is another one, and nil also if
-// it found that its content is there after an error, so contents of different
-// publishers must differ (a nonce). After [ErrUncertain] the caller may publish
-// the same content again. Where reads lag behind, it waits for up to 2 s until the
-// publish can be read. The first call proves that the server can be trusted
-// with this; see [Nacos.SelfTest].
+// Publish replaces the document old with content. If old is "", the document must not exist yet.
+// Publish returns [ErrConflict] if the current document is another one.
+//
+// If a request fails, Publish reads the document and returns nil if it has the new content.
+// Contents of different publishers must therefore differ, for example by a nonce. After
+// [ErrUncertain] the caller may publish the same content again.
+//
+// Reads may return the old document for a short time. Publish waits up to 2 s until the new one
+// can be read. The first call verifies that the server supports compare-and-set; see
+// [Nacos.SelfTest].
 func (n *Nacos) Publish(ctx context.Context, dataID, content, old string) error {
 	if err := n.SelfTest(ctx); err != nil {
 		return err
 	}
 	if old != "" {
-		// The server creates a document that is missing whatever is compared.
+		// For a missing document, the server ignores the comparison and creates it.
 		now, err := n.await(ctx, dataID, func(now string) bool { return now != "" })
 		if err != nil {
 			return err
@@ -59,15 +62,15 @@ func (n *Nacos) Publish(ctx context.Context, dataID, content, old string) error 
 	if err := n.Swap(ctx, dataID, content, old); err != nil {
 		return err
 	}
-	// So that who publishes and then reads does not read what was before.
+	// A caller that reads after the publish must not get the previous document.
 	_, _ = n.await(ctx, dataID, func(now string) bool { return now != old })
 	return nil
 }
 
-// Swap is Publish without the reads around it, one request where all goes well: for
-// documents that change often, and whose writers remember what they wrote. A read
-// just after it may find what was before, and a document that somebody has deleted
-// is made anew.
+// Swap works like Publish but without the additional reads; it normally sends one request. It is
+// for documents that change often, if the writers remember the last content. A read directly
+// after Swap may return the previous document. If the document was deleted, Swap creates it
+// again.
 func (n *Nacos) Swap(ctx context.Context, dataID, content, old string) error {
 	if content == "" {
 		return fmt.Errorf("nacos: publish %s: no content", dataID)
@@ -79,15 +82,20 @@ func (n *Nacos) Swap(ctx context.Context, dataID, content, old string) error {
 	if old != "" {
 		sum = sumOf(old)
 	}
-	if err := n.put(ctx, dataID, content, sum); err != nil {
-		return n.settle(ctx, dataID, content, old, err)
+	err := n.put(ctx, dataID, content, sum)
+	if err != nil {
+		err = n.settle(ctx, dataID, content, old, err)
 	}
-	return nil
+	if err == nil && old != "" && n.hasTwins() {
+		n.versions.replaced(dataID, sum)
+	}
+	return err
 }
 
-// settle finds out what became of a publish that ended in an error. The server's
-// word that the document is another one counts once that one is seen: reads may lag
-// behind, and a cluster under load has been seen to refuse what was right.
+// settle determines the result of a publish that returned an error. A conflict does not prove that
+// the publish has failed: nacos-sdk-go repeats a request without an answer, and the repeated request
+// conflicts with the first one. settle accepts a conflict only after it has read a different
+// document: reads may lag behind, and a cluster under load can reject a correct comparison.
 func (n *Nacos) settle(ctx context.Context, dataID, content, old string, cause error) error {
 	var now string
 	var err error
@@ -102,34 +110,36 @@ func (n *Nacos) settle(ctx context.Context, dataID, content, old string, cause e
 	case now == content:
 		return nil
 	case now != old:
-		// It is another one, or the read lags so far behind that it is one from before
-		// old. Publishing content over itself passes only where it is.
+		// Either there is a new document, or the read returned a version older than old.
+		// Publishing content over itself succeeds only if content is the current document.
 		if n.put(ctx, dataID, content, sumOf(content)) == nil {
 			return nil
 		}
 		return fmt.Errorf("publish %s: %w", dataID, ErrConflict)
 	case errors.Is(cause, errRefused):
 		return fmt.Errorf("publish %s: %w", dataID, cause)
+	case isConflict(cause) && n.publishOverTwin(ctx, dataID, content, old):
+		return nil
 	}
 	return fmt.Errorf("publish %s: %w: %w", dataID, ErrUncertain, cause)
 }
 
-// isConflict recognizes the server's words for a comparison that failed, and for
-// a document that two created at once.
+// isConflict reports whether the server has rejected the comparison, or two publishers have
+// created the document at the same time.
 func isConflict(err error) bool {
 	text := strings.ToLower(err.Error())
 	return strings.Contains(text, "cas publish") || strings.Contains(text, "already exist")
 }
 
-// isClusterFailure recognizes the answer of a Nacos cluster that keeps its data
-// itself, and not in a database beside it: a comparison that failed there (3.1.0)
-// looks like any other failure to agree.
+// isClusterFailure reports whether the error comes from a cluster that stores its data itself,
+// without an external database. Such a cluster (3.1.0) reports a failed comparison like any other
+// consensus failure.
 func isClusterFailure(err error) bool {
 	return strings.Contains(err.Error(), "ConsistencyException")
 }
 
-// await reads the document until ok holds, but not for longer than reads may lag,
-// and returns what it read last.
+// await reads the document until ok returns true or the maximum read delay has passed. It returns
+// the last content.
 func (n *Nacos) await(ctx context.Context, dataID string, ok func(string) bool) (string, error) {
 	limit := time.Now().Add(settleLimit)
 	for {
@@ -140,7 +150,7 @@ func (n *Nacos) await(ctx context.Context, dataID string, ok func(string) bool) 
 	}
 }
 
-// put publishes; sum "" compares nothing.
+// put publishes the content. If sum is "", the server does not compare.
 func (n *Nacos) put(ctx context.Context, dataID, content, sum string) error {
 	client, err := n.config.Get(ctx)
 	if err != nil {

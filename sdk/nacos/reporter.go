@@ -8,37 +8,38 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
-	"github.com/bluegreen-go/bluegreen/internal/attempt"
-	"github.com/bluegreen-go/bluegreen/internal/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// AgentPrefix and a service's name make the name of the Nacos service that holds
-// the reports of its processes.
+// AgentPrefix and the name of a service form the name of the Nacos service that contains the
+// reports of its processes.
 const AgentPrefix = "agent."
 
-// reportLimit bounds one report also where the context does not.
+// reportLimit is the timeout of one report if the context has none or a longer one.
 const reportLimit = 15 * time.Second
 
-// Reporter writes the process's agent report as ephemeral instances of a Nacos
-// service, on a connection of its own: they vanish with the process.
+// Reporter writes the agent report of the process as ephemeral instances of a Nacos service. It
+// uses a separate connection, so the instances disappear when the process ends. The process does
+// not need to open a port for its reports.
 type Reporter struct {
 	n      *Nacos
 	client *attempt.Lazy[*naming.Client]
 	ip     string
 
-	// turn is held by the write that is under way, also one that nobody waits
-	// for any more, so that an older report is never written over a newer one.
+	// turn is held by the running write, even if its caller has stopped waiting. So an older
+	// report never overwrites a newer one.
 	turn    attempt.Turn
-	parts   int    // the greatest count of parts so far; guarded by turn
-	service string // what was registered; guarded by turn
+	parts   int    // highest number of parts so far; guarded by turn
+	service string // registered Nacos service; guarded by turn
 	port    uint64
 }
 
 var _ sdk.Reporter = (*Reporter)(nil)
 
-// Reporter returns the reporter of this process. There is one; Close of the
-// Nacos closes it as well.
+// Reporter returns the reporter of this process. There is only one. Closing the Nacos also closes
+// the reporter.
 func (n *Nacos) Reporter() *Reporter { return n.reporter }
 
 // Report writes the report of this process with [Nacos.Reporter].
@@ -48,9 +49,9 @@ func newReporter(n *Nacos) *Reporter {
 	return &Reporter{n: n, client: n.newNaming("report", n.servers), ip: naming.HostIP(), turn: attempt.NewTurn()}
 }
 
-// Report writes the report in one step. It waits no longer than ctx says; a
-// report that was given up may still be written, but never over a later one.
-// nacos-sdk-go repeats the newest one by itself after a reconnect.
+// Report writes the report atomically. It returns when ctx ends. The write may still complete
+// after that, but never overwrites a later report. After a reconnect, nacos-sdk-go sends the
+// newest report again.
 func (r *Reporter) Report(ctx context.Context, report sdk.Report) error {
 	ctx, cancel := context.WithTimeout(ctx, reportLimit)
 	defer cancel()
@@ -76,6 +77,8 @@ func (r *Reporter) Report(ctx context.Context, report sdk.Report) error {
 	return nil
 }
 
+// instances returns one instance for each part of a report. They are registered in one batch, and
+// have consecutive port numbers, on which nothing listens.
 func (r *Reporter) instances(parts []map[string]string) []model.Instance {
 	all := make([]model.Instance, len(parts))
 	for i, metadata := range parts {
@@ -87,8 +90,8 @@ func (r *Reporter) instances(parts []map[string]string) []model.Instance {
 	return all
 }
 
-// Close withdraws the report and closes the connection, waiting no longer than
-// ctx. Nacos forgets the report by itself once the connection is gone.
+// Close withdraws the report and closes the connection. It returns when ctx ends. Nacos removes
+// the report by itself after the connection is lost.
 func (r *Reporter) Close(ctx context.Context) error {
 	var err error
 	if client, ok := r.client.Ready(); ok {
@@ -99,7 +102,7 @@ func (r *Reporter) Close(ctx context.Context) error {
 			_, err := client.DeregisterInstance(r.service, r.n.cfg.Group, model.Instance{Ip: r.ip, Port: r.port, Ephemeral: true})
 			r.service = ""
 			if naming.NotConnected(err) {
-				return nil // it is gone with the connection
+				return nil // the report was removed with the connection
 			}
 			return err
 		})

@@ -14,24 +14,23 @@ func hide(secret string) string {
 	return hidden
 }
 
-// String is the configuration without its secrets.
+// String returns the configuration without its secrets.
 func (c Config) String() string {
 	return fmt.Sprintf("{address %q endpoint %q namespace %q group %q user %q password %s access key %q secret key %s tls %t}",
 		c.Address, c.Endpoint, c.Namespace, c.Group, c.Username, hide(c.Password), c.AccessKey, hide(c.SecretKey), c.TLS.Enable)
 }
 
-// GoString is String.
+// GoString returns the same text as String, with the type.
 func (c Config) GoString() string { return "nacos.Config" + c.String() }
 
-// LogValue implements [slog.LogValuer]; it has no secrets.
+// LogValue implements [slog.LogValuer] without secrets.
 func (c Config) LogValue() slog.Value { return slog.StringValue(c.String()) }
 
-// MarshalText writes the configuration without its secrets. It cannot be read
-// back.
+// MarshalText returns the configuration without its secrets. The text cannot be parsed.
 func (c Config) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
-// String says which Nacos this is, without secrets.
+// String returns the configuration of the connection without secrets.
 func (n *Nacos) String() string { return n.cfg.String() }
 
-// GoString is String.
+// GoString returns the same text as String, with the type.
 func (n *Nacos) GoString() string { return "nacos.Nacos" + n.cfg.String() }

@@ -6,23 +6,22 @@ import (
 	"fmt"
 )
 
-// SelfTestDataID is the document that [Nacos.SelfTest] works on.
+// SelfTestDataID is the document that [Nacos.SelfTest] uses.
 const SelfTestDataID = "bluegreen.selftest"
 
 const selfTestContent = "# Compare-and-set is tried out on this document; it may be deleted.\n"
 
-// proof remembers that the server was tested.
+// proof records whether the server has passed the test.
 type proof struct {
-	turn chan struct{} // held by who tests
-	done chan struct{} // closed once the server has passed
+	turn chan struct{} // held during the test
+	done chan struct{} // closed after the server has passed
 }
 
 func newProof() proof { return proof{turn: make(chan struct{}, 1), done: make(chan struct{})} }
 
-// SelfTest proves that the server publishes a document only if it is still the
-// one that the publisher has seen, by trying out on [SelfTestDataID] that a right
-// comparison passes and a wrong one is refused. It returns [ErrNoCAS] if not, and
-// remembers success.
+// SelfTest verifies that the server supports compare-and-set. It publishes to [SelfTestDataID]: a
+// correct comparison must succeed, and a wrong one must fail. It returns [ErrNoCAS] if the server
+// ignores the comparison. After a success, further calls return immediately.
 func (n *Nacos) SelfTest(ctx context.Context) error {
 	select {
 	case <-n.proof.done:
@@ -33,7 +32,7 @@ func (n *Nacos) SelfTest(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 	select {
-	case <-n.proof.done: // somebody else's turn was before
+	case <-n.proof.done: // another goroutine has finished the test
 		return nil
 	default:
 	}
@@ -70,8 +69,8 @@ func (n *Nacos) selfTest(ctx context.Context) error {
 	case !isClusterFailure(err):
 		return fmt.Errorf("no verdict on a wrong comparison: %w", err)
 	}
-	// A cluster applies what it was told in one order. If the right comparison passes
-	// once more, the wrong one has changed nothing.
+	// A cluster applies all writes in one order. If the correct comparison succeeds again, the
+	// wrong one has changed nothing.
 	again := n.put(ctx, SelfTestDataID, content, sumOf(content))
 	switch {
 	case again == nil:

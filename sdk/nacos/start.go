@@ -8,11 +8,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Start follows the rules in Nacos for this process and reports to control: it
-// takes the identity from the environment (see [sdk.IdentityFromEnv]), opens
-// Nacos, makes the client with it as source and reporter, and closes it when
-// [sdk.Client.Shutdown] closes clients. It does not wait for the server. Options
-// come after those that Start sets, and so win.
+// Start creates a client that follows the rules in Nacos and reports to control. It takes the
+// identity from the environment (see [sdk.IdentityFromEnv]) and opens a connection as source and
+// reporter. [sdk.Client.Shutdown] closes the connection in the phase [sdk.StopClients]. Start
+// does not wait for the server. The given options are applied last, so they override those of
+// Start.
 func Start(application string, cfg Config, opts ...sdk.Option) (*sdk.Client, error) {
 	id, err := sdk.IdentityFromEnv(application)
 	if err != nil {

@@ -13,11 +13,12 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/tlstest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// front puts TLS before a server and returns the address.
+// front adds TLS in front of a server and returns the address.
 func front(t *testing.T, srv *devstack.Server, files tlstest.Files, mutual bool) string {
 	t.Helper()
 	host, text, err := net.SplitHostPort(srv.Addr())
@@ -31,7 +32,7 @@ func front(t *testing.T, srv *devstack.Server, files tlstest.Files, mutual bool)
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(tlstest.FrontNacos(t, files.Server(t, mutual), host, port)))
 }
 
-// logText may be read while somebody logs.
+// logText may be read during logging.
 type logText struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -49,8 +50,7 @@ func (l *logText) String() string {
 	return l.b.String()
 }
 
-// Rules are read and followed, and reports are written, over TLS and over mutual
-// TLS.
+// The client reads and follows rules and writes reports over TLS and over mutual TLS.
 func TestTLS(t *testing.T) {
 	files := tlstest.New(t)
 	own := constant.TLSConfig{Enable: true, CaFile: files.CA, CertFile: files.ClientCert, KeyFile: files.ClientKey}
@@ -69,10 +69,10 @@ func TestTLS(t *testing.T) {
 			cfg := testConfig(t, srv)
 			cfg.Address, cfg.TLS = front(t, srv, files, tt.mutual), tt.tls
 			c := startClient(t, cfg, sdk.WithPollInterval(time.Second))
-			within(t, "revision 1", func() bool { return revision(c) == 1 })
+			eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
 			rulesAt(t, srv, 2)
-			within(t, "revision 2", func() bool { return revision(c) == 2 })
-			within(t, "a report", func() bool { return len(srv.Instances(sdk.Group, "agent.order")) > 0 })
+			eventually.True(t, "revision 2", func() bool { return revision(c) == 2 })
+			eventually.True(t, "a report", func() bool { return len(srv.Instances(sdk.Group, "agent.order")) > 0 })
 			if l := c.Links(); l.Source.Err != nil || !strings.HasPrefix(l.Source.Location, cfg.Address) {
 				t.Errorf("links %+v, want no error and the address", l)
 			}
@@ -80,8 +80,8 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-// What cannot be connected to is named with address and reason, in the log and
-// in what the client knows of its source, and nothing is read.
+// If a connection fails, the log and the client's source state contain the address and the
+// reason, and no rules are read.
 func TestRefusedConnections(t *testing.T) {
 	files, other := tlstest.New(t), tlstest.New(t)
 	srv := devstack.RunT(t)
@@ -107,14 +107,14 @@ func TestRefusedConnections(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer c.Shutdown(t.Context())
-			within(t, "the source's error has a reason", func() bool {
+			eventually.True(t, "the source's error has a reason", func() bool {
 				err := c.Links().Source.Err
 				return err != nil && strings.Contains(err.Error(), tt.want)
 			})
 			if err := c.Links().Source.Err; !strings.Contains(err.Error(), tt.address) {
 				t.Errorf("error %q, want the address %s in it", err, tt.address)
 			}
-			within(t, "the log says it", func() bool {
+			eventually.True(t, "the log says it", func() bool {
 				for line := range strings.Lines(log.String()) {
 					if strings.Contains(line, "the rules cannot be read") && strings.Contains(line, tt.want) && strings.Contains(line, tt.address) {
 						return true

@@ -7,9 +7,9 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 )
 
-// watchers spreads the changes of documents to those who watch. nacos-sdk-go
-// takes one callback per document and never another; it can even bring back one
-// that was cancelled. So each document is listened to once, for good.
+// watchers distributes changes of documents to all callbacks. nacos-sdk-go accepts only one
+// callback per document and cannot replace it; it may even restore a cancelled one. So watchers
+// listens to each document once and never stops.
 type watchers struct {
 	mu     sync.Mutex
 	group  string
@@ -19,10 +19,10 @@ type watchers struct {
 	closed bool
 }
 
-// Watch implements [sdk.Source]. changed is called from any goroutine, possibly
-// with an older content after a newer one. It is not called with the content that
-// is there already. A change can get lost in nacos-sdk-go; it heals that after
-// five minutes, and [sdk.Client] earlier.
+// Watch implements [sdk.Source]. It calls changed from any goroutine, possibly with an older
+// content after a newer one. It does not call changed for the content that exists already.
+// nacos-sdk-go can lose a change and delivers it only after five minutes; [sdk.Client] detects it
+// earlier.
 func (n *Nacos) Watch(dataID string, changed func(content string)) (func(), error) {
 	stop, err := n.watch.add(dataID, changed)
 	if err != nil {
@@ -60,7 +60,8 @@ func (w *watchers) add(dataID string, changed func(string)) (stop func(), err er
 	}, nil
 }
 
-// listen needs mu. It sends nothing by itself.
+// listen registers the callback of a document. The caller must hold mu. listen sends no request
+// itself.
 func (w *watchers) listen(dataID string) error {
 	if w.client == nil {
 		return nil
@@ -71,7 +72,7 @@ func (w *watchers) listen(dataID string) error {
 	})
 }
 
-// connect starts listening to what is watched already.
+// connect starts to listen to all documents that are already watched.
 func (w *watchers) connect(group string, client config_client.IConfigClient) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -7,22 +7,21 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/attempt"
-	"github.com/bluegreen-go/bluegreen/internal/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const (
-	agentsPoll  = 2 * time.Second        // for new services, and against lost pushes
-	agentsPause = 100 * time.Millisecond // between two looks
+	agentsPoll  = 2 * time.Second        // detects new services and lost pushes
+	agentsPause = 100 * time.Millisecond // minimum time between two queries
 )
 
-// WatchAgents calls changed with what [Nacos.Agents] returns, first at once and
-// then after each change, until ctx is done, whose cause it returns. Changes are
-// collected for 100 ms; changed is called by the goroutine of the caller. While the
-// server does not answer nothing is said; a process whose report cannot be read is
-// left out and logged.
+// WatchAgents calls changed with the result of [Nacos.Agents], first immediately and then after
+// each change. It blocks until ctx ends and returns the cause. Changes within 100 ms are combined
+// into one call. changed runs in the goroutine of the caller. While the server does not answer,
+// changed is not called. Processes with unreadable reports are omitted and logged.
 func (n *Nacos) WatchAgents(ctx context.Context, changed func([]sdk.Report)) error {
 	return n.watchAgents(ctx, agentsPoll, changed)
 }
@@ -50,7 +49,8 @@ func (n *Nacos) watchAgents(ctx context.Context, poll time.Duration, changed fun
 	}
 }
 
-// connectReader waits for a client. Making one fails only for what may pass.
+// connectReader waits until the client has been created. It retries after errors, unless the
+// connection is closed.
 func (n *Nacos) connectReader(ctx context.Context) (*naming.Client, error) {
 	for {
 		r, err := n.reader.Get(ctx)
@@ -64,13 +64,13 @@ func (n *Nacos) connectReader(ctx context.Context) (*naming.Client, error) {
 	}
 }
 
-// agentWatch is one run of WatchAgents. Pushes are hints only: what is told is
-// always asked for, since pushes get lost and merged.
+// agentWatch is the state of one call of WatchAgents. Pushes only trigger a new query, because
+// nacos-sdk-go can lose and merge them.
 type agentWatch struct {
 	n          *Nacos
 	r          *naming.Client
 	poke       chan struct{}
-	subscribed map[string]func() // service → end
+	subscribed map[string]func() // service → function that ends the subscription
 	told       bool
 	last       []sdk.Report
 	trouble    string
@@ -98,7 +98,7 @@ func (w *agentWatch) look(ctx context.Context, changed func([]sdk.Report)) {
 	changed(append([]sdk.Report(nil), v.reports...))
 }
 
-// note logs trouble once.
+// note logs an error once.
 func (w *agentWatch) note(err error) {
 	text := ""
 	if err != nil {
@@ -110,8 +110,8 @@ func (w *agentWatch) note(err error) {
 	w.trouble = text
 }
 
-// subscribe makes pushes of the service poke the loop; after an error polling has
-// to do until the next look.
+// subscribe triggers a query after each push for the service. If it fails, the next query tries
+// again; until then, only polling detects changes.
 func (w *agentWatch) subscribe(ctx context.Context, name string) {
 	end, err := attempt.Run(ctx, func() (func(), error) {
 		return w.r.Follow(w.n.cfg.Group, name, func() {
@@ -126,7 +126,7 @@ func (w *agentWatch) subscribe(ctx context.Context, name string) {
 	}
 }
 
-// endLimit bounds how long the end of a watch waits for the server.
+// endLimit is how long the end of a watch waits for the server.
 const endLimit = time.Second
 
 func (w *agentWatch) end() {

@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/nacosprobe"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
 )
 
-// Location says where this Nacos is, for logs and people: the address, the
-// namespace, the group and the user.
+// Location returns the address, namespace, group and user of this Nacos, for logs and display.
 func (n *Nacos) Location() string {
 	var b strings.Builder
 	b.WriteString(n.cfg.where())
@@ -24,7 +23,7 @@ func (n *Nacos) Location() string {
 	return b.String()
 }
 
-// where is the address as it was configured.
+// where returns the configured address.
 func (c Config) where() string {
 	if c.Address == "" {
 		return "the servers of " + c.Endpoint
@@ -32,10 +31,10 @@ func (c Config) where() string {
 	return c.Address
 }
 
-// Location is that of the Nacos.
+// Location returns the location of the Nacos.
 func (r *Reporter) Location() string { return r.n.Location() }
 
-// explain adds to an error what a look at the servers finds.
+// explain adds the result of a connection test of the servers to an error.
 func (n *Nacos) explain(ctx context.Context, err error) error {
 	if errors.Is(err, ErrClosed) {
 		return err

@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/wiretest"
+	"github.com/bluegreen-go/bluegreen/internal/test/wiretest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const corpus = "../../tracing/testdata/wire/"
 
-// Agent reports of version 1 mean what they meant, and today's reports say all
-// that they said in the same places. What a later version adds is ignored.
+// Agent reports of version 1 keep their meaning, and current reports contain the same fields in
+// the same places. Readers ignore additions of later versions.
 func TestWireReports(t *testing.T) {
 	for _, folder := range []string{"v1", "later"} {
 		for _, c := range wiretest.Cases(t, corpus+folder, "report", ".parts") {
@@ -44,7 +44,7 @@ func TestWireReports(t *testing.T) {
 	}
 }
 
-// sameOnTheWire holds today's writer to what version 1 wrote of the same report.
+// sameOnTheWire compares the current output with the output of version 1 for the same report.
 func sameOnTheWire(t *testing.T, before []map[string]string, r sdk.Report) {
 	t.Helper()
 	now, err := encode(&r, len(before))
@@ -63,7 +63,7 @@ func sameOnTheWire(t *testing.T, before []map[string]string, r sdk.Report) {
 	}
 }
 
-// joined is the text of the parts, in the order in which version 1 wrote them.
+// joined returns the text of the parts, in the order in which version 1 wrote them.
 func joined(t *testing.T, parts []map[string]string) any {
 	t.Helper()
 	var text strings.Builder

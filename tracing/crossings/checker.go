@@ -9,15 +9,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Allowed are the reasons that the guarantees name: no instance of the colour, a
-// channel that the root did not know, a hop without the SDK, a message that was
-// handled later; and missing spans. An abort and a forced step show as corrected.
+// allowed contains the reasons that the guarantees list: no instance of the colour, a channel
+// that the root did not know, a service without the SDK, a message that was handled later. It
+// also contains missing spans. An abort and a forced step appear as corrected.
 var allowed = []sdk.Reason{sdk.Corrected, sdk.Empty, sdk.Late, Plain, Message, Gap}
 
-// Allowed returns the reasons for which a request may cross.
+// Allowed returns the reasons for which a request may change its colour.
 func Allowed() []sdk.Reason { return slices.Clone(allowed) }
 
-// Option changes how a [Checker] works.
+// Option configures a [Checker].
 type Option interface{ apply(*Checker) }
 
 type optionFunc func(*Checker)
@@ -29,47 +29,48 @@ func WithAllowed(reasons ...sdk.Reason) Option {
 	return optionFunc(func(c *Checker) { c.allow = reasons })
 }
 
-// DefaultWindow is how many spans a [Checker] keeps unless [WithWindow] says otherwise.
+// DefaultWindow is the default for [WithWindow].
 const DefaultWindow = 500_000
 
-// WithWindow sets how many spans are kept at most while more of their traces may
-// come; those that got none for the longest time are judged first.
+// WithWindow sets the maximum number of spans that the checker keeps while it waits for more
+// spans of their traces. Beyond it, the traces that have waited longest for a new span are
+// checked first.
 func WithWindow(spans int) Option { return optionFunc(func(c *Checker) { c.window = max(1, spans) }) }
 
-// WithFound calls f with each crossing, when its trace is judged.
+// WithFound sets a function that is called for each crossing when its trace is checked.
 func WithFound(f func(Crossing)) Option { return optionFunc(func(c *Checker) { c.found = f }) }
 
-// Checker puts spans together and judges the traces. It is not safe for concurrent use.
+// Checker groups spans by trace and checks the traces. It is not safe for concurrent use.
 type Checker struct {
 	allow  []sdk.Reason
 	window int
 	found  func(Crossing)
 
 	traces  map[TraceID]*list.Element
-	order   list.List // of *held, the one first that got no span for the longest time
+	order   list.List // of *held, sorted by the time of the last span, oldest first
 	kept    int
-	gone    [2]map[TraceID]struct{} // that were judged lately: the newer ones, and those before
+	gone    [2]map[TraceID]struct{} // traces checked recently: the newer half and the older half
 	summary Summary
-	counts  map[Count]int // with Count 0
+	counts  map[Count]int // the key has Count 0
 }
 
-// held is a trace that is not judged yet.
+// held is a trace that has not been checked yet.
 type held struct {
 	id    TraceID
 	last  time.Time
 	nodes []node
 }
 
-// Summary is what a [Checker] has seen.
+// Summary contains the counts of a [Checker].
 type Summary struct {
 	Spans  int     `json:"spans"`
-	Traces int     `json:"traces"` // that were judged
-	Marked int     `json:"marked"` // of them with decisions: the others say nothing of colours
-	Split  int     `json:"split"`  // of them in parts, since spans came after they were judged
-	Counts []Count `json:"counts"` // of crossings
+	Traces int     `json:"traces"` // checked traces
+	Marked int     `json:"marked"` // checked traces with decisions; the others contain no colours
+	Split  int     `json:"split"`  // traces checked in several parts, because spans arrived after the check
+	Counts []Count `json:"counts"` // counts of crossings
 }
 
-// Count says how many crossings there were.
+// Count is the number of crossings of one kind.
 type Count struct {
 	Channel string     `json:"channel"`
 	Reason  sdk.Reason `json:"reason"`
@@ -87,10 +88,10 @@ func New(opts ...Option) *Checker {
 	return c
 }
 
-// maxTrace bounds the spans of a trace that are judged together.
+// maxTrace is the maximum number of spans of a trace that are checked together.
 const maxTrace = 10_000
 
-// Add takes in a span that came at the given time, which only [Checker.Settle] uses.
+// Add adds a span that arrived at the given time. Only [Checker.Settle] uses the time.
 func (c *Checker) Add(s Span, at time.Time) {
 	c.summary.Spans++
 	e := c.traces[s.Trace]
@@ -113,7 +114,7 @@ func (c *Checker) Add(s Span, at time.Time) {
 	}
 }
 
-// split notes that a trace was judged too early, if it was.
+// split counts a trace that was already checked, because another span has arrived.
 func (c *Checker) split(id TraceID) {
 	for _, gone := range c.gone {
 		if _, was := gone[id]; was {
@@ -143,7 +144,8 @@ func (c *Checker) judge(e *list.Element) {
 	}
 }
 
-// maxCounts bounds the counts: channels and reasons are what spans say.
+// maxCounts limits the number of counts, because the names of channels and reasons come from
+// spans.
 const maxCounts = 1000
 
 func (c *Checker) count(k Count) {
@@ -153,7 +155,7 @@ func (c *Checker) count(k Count) {
 	c.counts[k]++
 }
 
-// Settle judges the traces that got their last span before the given time.
+// Settle checks the traces that received their last span before the given time.
 func (c *Checker) Settle(before time.Time) {
 	for e := c.order.Front(); e != nil; e = c.order.Front() {
 		if h, _ := e.Value.(*held); !h.last.Before(before) {
@@ -163,14 +165,14 @@ func (c *Checker) Settle(before time.Time) {
 	}
 }
 
-// End judges all that is left.
+// End checks all remaining traces.
 func (c *Checker) End() {
 	for c.order.Len() > 0 {
 		c.judge(c.order.Front())
 	}
 }
 
-// Summary returns what was seen so far.
+// Summary returns the current counts.
 func (c *Checker) Summary() Summary {
 	s := c.summary
 	s.Counts = make([]Count, 0, len(c.counts))

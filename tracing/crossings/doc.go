@@ -1,10 +1,10 @@
-// Package crossings finds the calls of recorded traces that left the colour of
-// their request.
+// Package crossings finds cross-colour calls in recorded traces: calls that went to another
+// colour than their request was decided for.
 //
-// [Read] takes spans from the OTLP JSON that the OpenTelemetry Collector and SDKs
-// write, a [Checker] puts them together by trace and judges each trace when no more
-// of it is expected. Order does not matter, and spans may be missing. What is kept is
-// bounded: about 200 bytes a span, 500,000 spans unless [WithWindow] says otherwise.
+// [Read] reads spans from the OTLP JSON that the OpenTelemetry Collector and SDKs write. A
+// [Checker] groups them by trace and checks each trace when no more of its spans are expected.
+// The order of the spans does not matter, and spans may be missing. Memory use is limited: about
+// 200 bytes per span, and 500,000 spans unless [WithWindow] changes that.
 //
-// Package receiver, below this one, does the same with spans that arrive live.
+// Package receiver, a subpackage, does the same with live spans.
 package crossings

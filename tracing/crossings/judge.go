@@ -12,19 +12,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// LoadBalancer is the reason that a process gives where a load balancer took an
-// instance that its router had ruled out.
+// LoadBalancer is the reason that a process reports if a load balancer selected an instance that
+// the router had excluded.
 const LoadBalancer sdk.Reason = "load-balancer"
 
-// Reasons that follow from the trace.
+// Reasons that the checker derives from the trace.
 const (
-	Message     sdk.Reason = "message"     // a message is handled by the colour that serves then
-	Plain       sdk.Reason = "plain"       // behind a hop without the SDK, which did not pass the decisions on
+	Message     sdk.Reason = "message"     // a message was handled later, by the colour that served then
+	Plain       sdk.Reason = "plain"       // after a service without the SDK, which did not forward the decisions
 	Gap         sdk.Reason = "gap"         // spans between the two are missing
-	Unexplained sdk.Reason = "unexplained" // none is known
+	Unexplained sdk.Reason = "unexplained" // no known reason
 )
 
-// Crossing is a request that went on with another colour than it had.
+// Crossing is a request that changed its colour.
 type Crossing struct {
 	Trace   string     `json:"trace"`
 	Channel string     `json:"channel"`
@@ -32,17 +32,17 @@ type Crossing struct {
 	To      sdk.Color  `json:"to"`
 	Reason  sdk.Reason `json:"reason"`
 	Allowed bool       `json:"allowed"`
-	Path    []Hop      `json:"path"` // from the first span that is known to the one on the other colour
+	Path    []Hop      `json:"path"` // from the first known span to the span with the other colour
 }
 
-// Hop is a span on the way of a request.
+// Hop is a span on the path of a request.
 type Hop struct {
 	Service string    `json:"service"`
 	Name    string    `json:"name"`
-	Color   sdk.Color `json:"color,omitempty"` // in the crossing's channel, where the span says it
+	Color   sdk.Color `json:"color,omitempty"` // in the channel of the crossing, if the span contains it
 }
 
-// String is one line: channel, colours, reason and the way.
+// String returns one line with channel, colours, reason and path.
 func (c *Crossing) String() string {
 	var b strings.Builder
 	b.WriteString(c.Channel + ": " + c.From.String() + " → " + c.To.String() + ", " + string(c.Reason) + ":")
@@ -59,7 +59,7 @@ func (c *Crossing) String() string {
 	return b.String()
 }
 
-// node is a span as it is kept: small, since there are many.
+// node is the compact form of a span, because the checker keeps many of them.
 type node struct {
 	id, parent    SpanID
 	service, name unique.Handle[string]
@@ -68,7 +68,7 @@ type node struct {
 	left          []Left
 }
 
-// mark says on which colour of a channel the process went on.
+// mark is the colour that a process used for a channel.
 type mark struct {
 	channel unique.Handle[string]
 	color   sdk.Color
@@ -104,25 +104,24 @@ func (n *node) mark(channel unique.Handle[string]) (mark, bool) {
 	return mark{}, false
 }
 
-// judgement is one trace while it is judged.
+// judgement is the state while one trace is checked.
 type judgement struct {
 	trace TraceID
 	nodes []node
 	byID  map[SpanID]*node
-	tops  map[unique.Handle[string]]*node // by channel: what spans without a decision above them are measured by
-	steps int                             // that may still be gone: what others send must not take long
+	tops  map[unique.Handle[string]]*node // by channel: reference for spans without a decision above them
+	steps int                             // remaining steps, so that spans from other systems cannot take too much time
 }
 
-// maxSteps bounds the ways that are gone up in one trace.
+// maxSteps is the maximum number of steps from spans to their parents in one trace.
 const maxSteps = 1_000_000
 
-// judge finds the crossings of a trace; marked is false if no span has a decision. It
-// is a pure function of the set of spans: their order has no influence.
+// judge returns the crossings of a trace; marked is false if no span has a decision. The result
+// depends only on the set of spans, not on their order.
 //
-// Each span that says on which colour its process went on is compared with the
-// nearest one above it that does. Where there is none, the channel was decided
-// below the root, or what was above is missing; such spans are compared with the
-// first of them.
+// judge compares each span with a colour with the nearest span above it that has one for the same
+// channel. If there is none, the channel was decided below the root, or spans above are missing.
+// judge compares such spans with the first of them.
 func judge(trace TraceID, nodes []node) (found []Crossing, marked bool) {
 	for i := range nodes {
 		marked = marked || len(nodes[i].marks) > 0
@@ -136,7 +135,7 @@ func judge(trace TraceID, nodes []node) (found []Crossing, marked bool) {
 	})
 	for i := range j.nodes {
 		n := &j.nodes[i]
-		if same := j.byID[n.id]; same != nil { // sent twice, or the two ends of a call that share an id
+		if same := j.byID[n.id]; same != nil { // a duplicate, or both ends of a call with a shared ID
 			same.left = append(slices.Clip(same.left), n.left...)
 			continue
 		}
@@ -158,8 +157,8 @@ func judge(trace TraceID, nodes []node) (found []Crossing, marked bool) {
 	return found, true
 }
 
-// compare finds the crossing that led to a span, if any: of the spans whose way to
-// the root is known, or of the others.
+// compare returns the crossing that led to a span, if there is one. If complete is true, it
+// handles only spans with a known path to the root, otherwise only the other spans.
 func (j *judgement) compare(n *node, m mark, complete bool) (Crossing, bool) {
 	above, whole := j.above(n, m.channel)
 	if whole != complete {
@@ -188,8 +187,8 @@ func (j *judgement) compare(n *node, m mark, complete bool) (Crossing, bool) {
 	return c, true
 }
 
-// above returns the nearest span above n that says something of the channel, and
-// whether the way to it, or else to the root, is known.
+// above returns the nearest span above n with a colour for the channel. whole is true if the path
+// to that span, or otherwise to the root, is complete.
 func (j *judgement) above(n *node, channel unique.Handle[string]) (above *node, whole bool) {
 	for range j.nodes {
 		if j.steps--; j.steps < 0 {
@@ -205,11 +204,11 @@ func (j *judgement) above(n *node, channel unique.Handle[string]) (above *node, 
 			return n, true
 		}
 	}
-	return nil, false // a circle, or too far
+	return nil, false // a cycle, or too many steps
 }
 
-// reason says why n is on another colour than above: what the caller has told, else
-// what follows from the spans between.
+// reason returns why n has another colour than above: the reason that the caller reported, or
+// otherwise the one that follows from the spans in between.
 func (j *judgement) reason(n, above *node, m mark) sdk.Reason {
 	message, strange, caller := n.consumer, false, n.service
 	for at, steps := j.byID[n.parent], 0; at != nil && steps < len(j.nodes); at, steps = j.byID[at.parent], steps+1 {
@@ -232,7 +231,7 @@ func (j *judgement) reason(n, above *node, m mark) sdk.Reason {
 		return Message
 	case source == sdk.Late:
 		return sdk.Late
-	case source == sdk.OwnColor, strange: // nothing had come along, or somebody in between does not know of colours
+	case source == sdk.OwnColor, strange: // no decisions arrived, or a service in between does not support colours
 		return Plain
 	case above == nil: // decided below the root
 		return sdk.Late
@@ -240,7 +239,8 @@ func (j *judgement) reason(n, above *node, m mark) sdk.Reason {
 	return Unexplained
 }
 
-// maxPath bounds the spans that a crossing names; the last ones count.
+// maxPath is the maximum number of spans in the path of a crossing. Longer paths lose their first
+// spans.
 const maxPath = 32
 
 func (j *judgement) path(n *node, channel unique.Handle[string]) []Hop {

@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// at is a span of a service whose process went on with the trail.
+// at returns a span of a service that used the trail for its further calls.
 func at(id, parent byte, service, trail string, source sdk.Reason) Span {
 	s := Span{Trace: TraceID{1}, ID: SpanID{id}, Parent: SpanID{parent}, Service: service, Name: "get", Trail: trail}
 	if source != "" {
@@ -102,8 +102,8 @@ func lines(found []Crossing) []string {
 	return all
 }
 
-// A request as the SDK makes it: random calls, some of them corrected or through
-// services without the SDK.
+// request returns the spans of a request as the SDK creates them: random calls, some of them
+// corrected or through services without the SDK.
 func request(t *rapid.T) (spans []Span, corrected int) {
 	for id := byte(1); id <= byte(rapid.IntRange(1, 30).Draw(t, "spans")); id++ {
 		if id == 1 {
@@ -113,7 +113,7 @@ func request(t *rapid.T) (spans []Span, corrected int) {
 		parent := &spans[rapid.IntRange(0, len(spans)-1).Draw(t, "parent")]
 		s := at(id, parent.ID[0], fmt.Sprint("service", id), parent.Trail, sdk.Carried)
 		switch rapid.IntRange(0, 5).Draw(t, "kind") {
-		case 0: // without the SDK, and so are its own calls
+		case 0: // a service without the SDK; its calls have no decisions either
 			s.Trail, s.Channel = "", ""
 		case 1:
 			if parent.Trail == "" {
@@ -133,8 +133,8 @@ func request(t *rapid.T) (spans []Span, corrected int) {
 	return spans, corrected
 }
 
-// Neither the order of the spans nor missing ones make a crossing that has no reason,
-// and with all spans each corrected call is found.
+// Any order of spans, and missing spans, cause no crossing without a reason. If all spans are
+// present, each corrected call is found.
 func TestOrderAndLoss(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spans, corrected := request(t)
@@ -187,7 +187,7 @@ func TestWindow(t *testing.T) {
 	}
 }
 
-// One trace that never ends, a chain without an end, stays within bounds as well.
+// A single endless trace, a chain without an end, also stays within the limits.
 func TestEndlessTrace(t *testing.T) {
 	c := New()
 	for i := range 3 * maxTrace {

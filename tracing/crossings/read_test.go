@@ -3,6 +3,7 @@ package crossings
 import (
 	"bytes"
 	"compress/gzip"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -11,11 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/klauspost/compress/zstd"
+
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// batch is an export request as the Collector writes it, of a gateway whose call was
-// corrected.
+// batch is an export request as the Collector writes it. It contains a span of a gateway with a
+// corrected call.
 const batch = `{"resourceSpans":[{"resource":{"attributes":[{"key":"service.name","value":{"stringValue":"gateway"}},{"key":"process.pid","value":{"intValue":"7"}}]},` +
 	`"scopeSpans":[{"scope":{"name":"http"},"spans":[{"traceId":"5b8efff798038103d269b633813fc60c","spanId":"eee19b7ec3c1b174","parentSpanId":"","name":"GET /buy","kind":2,` +
 	`"startTimeUnixNano":"1544712660000000000","attributes":[{"key":"bluegreen.channel","value":{"stringValue":"checkout"}},{"key":"bluegreen.color","value":{"stringValue":"blue"}},` +
@@ -29,6 +32,29 @@ func read(t *testing.T, in io.Reader) (spans []Span, err error) {
 	err = Read(in, func(s Span) { spans = append(spans, s) })
 	return spans, err
 }
+
+// frame compresses a text with zstd.
+func frame(text string) string {
+	w, err := zstd.NewWriter(nil)
+	if err != nil {
+		panic(err)
+	}
+	return string(w.EncodeAll([]byte(text), nil))
+}
+
+// record adds the length before the content, like the Collector's file exporter.
+func record(content string) string {
+	return string(binary.BigEndian.AppendUint32(nil, uint32(len(content)))) + content
+}
+
+// jaeger is the same span in the format of Jaeger's API.
+const jaeger = `{"data":[{"traceID":"5b8efff798038103d269b633813fc60c","spans":[{"traceID":"5b8efff798038103d269b633813fc60c","spanID":"eee19b7ec3c1b174",
+"operationName":"GET /buy","references":[],"tags":[{"key":"span.kind","type":"string","value":"server"},{"key":"http.status","type":"int64","value":200},
+{"key":"bluegreen.trail","type":"string","value":"#7~checkout:b:17"},{"key":"bluegreen.channel","type":"string","value":"checkout"},
+{"key":"bluegreen.color","type":"string","value":"blue"},{"key":"bluegreen.decision.source","type":"string","value":"share"}],
+"logs":[{"timestamp":1,"fields":[{"key":"event","type":"string","value":"bluegreen.crossing"},{"key":"bluegreen.channel","type":"string","value":"checkout"},
+{"key":"bluegreen.color","type":"string","value":"green"},{"key":"bluegreen.reason","type":"string","value":"corrected"}]}],"processID":"p1"}],
+"processes":{"p1":{"serviceName":"gateway"}}}]}`
 
 func TestRead(t *testing.T) {
 	want := Span{
@@ -49,9 +75,21 @@ func TestRead(t *testing.T) {
 		{"lines, also of other signals", batch + `{"resourceMetrics":[]}` + "\n" + batch, 2, ""},
 		{"without lines", strings.TrimSpace(batch) + strings.TrimSpace(batch), 2, ""},
 		{"gzip", zipped.String(), 2, ""},
+		{"a byte order mark", "\ufeff" + batch, 1, ""},
+		{"a list", "\n[" + strings.TrimSpace(batch) + "," + strings.TrimSpace(batch) + "]\n", 2, ""},
+		{"Tempo", strings.Replace(strings.Replace(batch, "resourceSpans", "batches", 1), "5b8efff798038103d269b633813fc60c", "W47/95gDgQPSabYzgT/GDA==", 1), 1, ""},
+		{"Tempo, version 2", `{"trace":` + batch + "}", 1, ""},
+		{"an older OTLP", strings.Replace(batch, "scopeSpans", "instrumentationLibrarySpans", 1), 1, ""},
+		{"Jaeger", jaeger, 1, ""},
+		{"Zipkin", `[{"traceId":"1","localEndpoint":{"serviceName":"a"}}]`, 0, ErrNoSpans.Error() + ": this is Zipkin's format"},
+		{"something else", `{"items":[]}`, 0, ErrNoSpans.Error()},
 		{"gzip, cut", zipped.String()[:zipped.Len()-12], 2, "unexpected EOF"},
 		{"cut", batch + batch[:500], 1, "object 2: unexpected EOF"},
-		{"zstd", "\x28\xb5\x2f\xfd\x00", 0, ErrCompressed.Error()},
+		{"zstd", frame(batch + batch), 2, ""},
+		{"the Collector's compressed records", record(frame(batch)) + record(frame(batch)), 2, ""},
+		{"compressed records, cut", record(frame(batch)) + record(frame(batch))[:100], 1, "unexpected EOF"},
+		{"a broken frame", frame(batch)[:20] + "x", 0, "unexpected EOF"},
+		{"protobuf", record("\x0a\x02\x08\x01"), 0, ErrProtobuf.Error()},
 		{"another id", strings.Replace(batch, "eee19b7ec3c1b174", "x", 1), 0, `object 1: spanId "x": want 16 hexadecimal digits`},
 		{"no JSON", "spans", 0, "object 1: invalid character 's' looking for beginning of value"},
 	} {
@@ -91,7 +129,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// The figures of docs/traces.md.
+// A million spans, 590 MB in batches of a thousand, took 13 s of CPU time and 223 MB of memory.
 func BenchmarkCheck(b *testing.B) {
 	line, id := []byte(batch), strings.Index(batch, "5b8efff7")
 	b.SetBytes(int64(len(line)))

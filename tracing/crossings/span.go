@@ -8,31 +8,31 @@ import (
 // TraceID identifies a trace.
 type TraceID [16]byte
 
-// SpanID identifies a span in its trace; the parent of a root has the zero one.
+// SpanID identifies a span in its trace. It is zero for the parent of a root span.
 type SpanID [8]byte
 
-// Span is what the check needs to know of a span.
+// Span contains the data of a span that the check needs.
 type Span struct {
 	Trace         TraceID
 	ID, Parent    SpanID
 	Service, Name string
-	Consumer      bool   // it is about a message that was received
-	Trail         string // the decisions that the process went on with, as text
-	Channel       string // the one that Color and Source are about
+	Consumer      bool   // the span handles a received message
+	Trail         string // decisions that the process used for its further calls, as text
+	Channel       string // channel of Color and Source
 	Color         sdk.Color
-	Source        sdk.Reason // why Color
+	Source        sdk.Reason // reason for Color
 	Left          []Left
 }
 
-// Left is a call that a process told of, on the span of the request that made it:
-// it left the decided colour.
+// Left is a cross-colour call. The process reports it in the span of the request that makes the
+// call.
 type Left struct {
 	Channel string
-	Color   sdk.Color // where it went; neutral: anywhere
+	Color   sdk.Color // colour of the called instance; neutral: any
 	Reason  sdk.Reason
 }
 
-// Attribute takes in an attribute of the span; those of others are ignored.
+// Attribute sets the field for an attribute of the span. It ignores unknown attributes.
 func (s *Span) Attribute(key, value string) {
 	switch key {
 	case string(tracing.AttrTrail):
@@ -46,7 +46,7 @@ func (s *Span) Attribute(key, value string) {
 	}
 }
 
-// Attribute takes in an attribute of an event with the name [tracing.EventCrossing].
+// Attribute sets the field for an attribute of an event with the name [tracing.EventCrossing].
 func (l *Left) Attribute(key, value string) {
 	switch key {
 	case string(tracing.AttrChannel):
@@ -58,7 +58,7 @@ func (l *Left) Attribute(key, value string) {
 	}
 }
 
-// colorOf takes what is no colour for none.
+// colorOf returns Neutral for a text that is not a colour.
 func colorOf(text string) sdk.Color {
 	c, err := sdk.ParseColor(text)
 	if err != nil {

@@ -1,14 +1,15 @@
-// Package errlog counts what a service logs at Warn and at Error, by the channel
-// and the colour of the request that it is logged for, so that a release can be
-// stopped by what its new code says of itself.
+// Package errlog counts the log records of a service at the levels Warn and Error, by the channel
+// and colour of the request. With these counts, a release can stop if its new code logs errors.
 //
 //	logger := slog.New(errlog.New(client, slog.NewJSONHandler(os.Stderr, nil)))
 //	logger.ErrorContext(ctx, "payment refused", "error", err)
 //
-// The counts are in the agent report, where the gate errorLogs of a release reads
-// them, and in the metric bluegreen.logs of package tracing. Nothing of the records
-// leaves the process. The request is that of the context: use the methods with
-// Context. What is logged without one counts for the colour of the process.
+// The agent report contains the counts, and the gate errorLogs of a release reads them there. The
+// metric bluegreen.logs of package tracing exports them too. The content of the records does not
+// leave the process.
+//
+// The context identifies the request, so use the logger's methods with Context. A record without
+// a request in its context counts for the colour of the process.
 package errlog
 
 import (
@@ -19,18 +20,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// part is the name by which agents say that they count; see package control/gate.
+// part is the name under which agents report that they count log records; see package
+// control/gate.
 const part = "logs"
 
-// handler counts what it hands on.
+// handler counts records and passes them on.
 type handler struct {
 	slog.Handler
 	client *sdk.Client
 }
 
-// New returns a handler that counts records and hands them on to next. What next is
-// not enabled for is not counted. One per process is enough; its loggers may be
-// shared.
+// New returns a handler that counts records and passes them to next. It does not count records
+// for which next is not enabled. One handler per process is enough; several loggers may share it.
 func New(client *sdk.Client, next slog.Handler) slog.Handler {
 	client.AddPart(part, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
 	return handler{next, client}

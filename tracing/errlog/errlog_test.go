@@ -19,7 +19,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// process is one of the channel "shop", in which everything new goes to green.
+// process returns a client of a process in the channel "shop". All new requests of the channel go
+// to green.
 func process(service string, c sdk.Color) (*sdk.Client, func(), error) {
 	ch := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "shop", Revision: 1, State: sdk.Active, Services: []string{"order"}, WhenEmpty: sdk.UseOther,

@@ -1,9 +1,9 @@
-// Package receiver checks the traces of a running system for crossings.
+// Package receiver checks the traces of a running system for cross-colour calls.
 //
-// A [Receiver] takes spans by OTLP over HTTP, as an OpenTelemetry Collector or SDK
-// sends them to any backend, and counts as a Prometheus collector what package
-// crossings finds. It has to get all spans of a trace, so the one place for it is
-// beside the backend of the traces: a process sees its own spans only.
+// A [Receiver] receives spans by OTLP over HTTP, as an OpenTelemetry Collector or SDK sends them
+// to any backend. It uses package crossings to check them and exports the counts as a Prometheus
+// collector. It needs all spans of a trace, so run it next to the trace backend: a single process
+// sees only its own spans.
 package receiver
 
 import (
@@ -25,28 +25,29 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing/crossings"
 )
 
-// Path is where OTLP expects a receiver of traces.
+// Path is the standard path for traces in OTLP over HTTP.
 const Path = "/v1/traces"
 
-// Idle is how long a trace may get no span before it is judged: exporters send in
-// batches, every five seconds by default.
+// Idle is the time without new spans after which a trace is checked. Exporters send in batches,
+// every five seconds by default.
 const Idle = 30 * time.Second
 
-// maxBody bounds a request, also once it is decompressed.
+// maxBody is the maximum size of a request, before and after decompression.
 const maxBody = 20 << 20
 
-// Receiver is an http.Handler for [Path] and a prometheus.Collector. Its methods may
-// be called concurrently. Create one with [New]; there is nothing to close.
+// Receiver is an http.Handler for [Path] and a prometheus.Collector. Its methods may be called
+// concurrently. Create one with [New]; it needs no Close.
 type Receiver struct {
 	mu      sync.Mutex
 	checker *crossings.Checker
 }
 
-// New returns a receiver whose checker has the options. A function that is called
-// with crossings is called by whoever sends, or collects, one at a time.
+// New returns a receiver with a checker that has the options. A function from
+// [crossings.WithFound] runs in the goroutine of a request or of a collection, one call at a
+// time.
 func New(opts ...crossings.Option) *Receiver { return &Receiver{checker: crossings.New(opts...)} }
 
-// ServeHTTP takes an export request as protobuf or JSON.
+// ServeHTTP handles an export request in protobuf or JSON.
 func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	if req.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
@@ -81,7 +82,7 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	_, _ = io.WriteString(w, answer)
 }
 
-// plain returns the body as it was before compression, bounded.
+// plain returns the decompressed body, limited in size.
 func plain(w http.ResponseWriter, req *http.Request) (io.Reader, error) {
 	body := http.MaxBytesReader(w, req.Body, maxBody)
 	switch encoding := req.Header.Get("Content-Encoding"); encoding {
@@ -108,13 +109,13 @@ func (r *Receiver) add(spans []crossings.Span) {
 	r.checker.Settle(now.Add(-Idle))
 }
 
-// protobuf is [crossings.Read] for the other encoding.
+// protobuf works like [crossings.Read] for protobuf.
 func protobuf(in io.Reader, each func(crossings.Span)) error {
 	raw, err := io.ReadAll(in)
 	if err != nil {
 		return err
 	}
-	var data tracepb.TracesData // on the wire the same as an export request
+	var data tracepb.TracesData // has the same wire format as an export request
 	if err := proto.Unmarshal(raw, &data); err != nil {
 		return err
 	}

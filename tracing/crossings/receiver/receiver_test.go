@@ -21,7 +21,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/bluegreen-go/bluegreen/internal/metertest"
+	"github.com/bluegreen-go/bluegreen/internal/test/metertest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -33,7 +33,7 @@ func attributes(pairs ...string) (as []*commonpb.KeyValue) {
 	return as
 }
 
-// batch is an export request of one span, which is the trace's first or below that.
+// batch returns an export request with one span: the root of the trace, or a span below it.
 func batch(t *testing.T, id byte, trail string, events ...*tracepb.Span_Event) []byte {
 	t.Helper()
 	s := &tracepb.Span{TraceId: make([]byte, 16), SpanId: []byte{id, 0, 0, 0, 0, 0, 0, 0}, Name: "get", Attributes: attributes("bluegreen.trail", trail), Events: events}
@@ -87,7 +87,7 @@ func scrape(t *testing.T, r *Receiver) string {
 	return rec.Body.String()
 }
 
-// A trace is judged once it gets no more spans.
+// A trace is checked after it has received no spans for some time.
 func TestReceiver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New()

@@ -1,0 +1,124 @@
+// Package value parses single values and short lists in the forms that people type and tools
+// write, in files, flags and environment variables. It accepts a value if it is unambiguous.
+// Otherwise it returns an [Error] with the value, the cause and the expected form.
+//
+// It imports only the standard library, so that every package can use it.
+package value
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// Error describes a value that cannot be parsed.
+type Error struct {
+	Value   string // original text
+	Cause   string // the cause, such as "is not a colour"
+	Want    string // the expected form, with an example; may be empty
+	Nearest string // the most similar valid word; may be empty
+}
+
+// Error returns one sentence with the value, the cause, the expected form and the most similar
+// valid word.
+func (e *Error) Error() string {
+	text := quote(e.Value) + " " + e.Cause
+	if e.Want != "" {
+		text += ": want " + e.Want
+	}
+	return text + Meant(e.Nearest, e.Nearest)
+}
+
+// maxShown is the maximum number of characters of a value in an error.
+const maxShown = 60
+
+// quote makes white space and unusual characters visible. Chinese text stays readable.
+func quote(text string) string {
+	if utf8.RuneCountInString(text) > maxShown {
+		text = string([]rune(text)[:maxShown]) + "…"
+	}
+	return strconv.Quote(text)
+}
+
+// Word returns the known word that matches text. It ignores case and surrounding white space.
+// kind describes the words in an error, with an article: "a colour".
+func Word(text, kind string, known ...string) (string, error) {
+	typed := strings.TrimSpace(text)
+	for _, w := range known {
+		if strings.EqualFold(w, typed) {
+			return w, nil
+		}
+	}
+	return "", Unknown(text, "is not "+kind, known...)
+}
+
+// maxListed is the maximum number of words that an error lists.
+const maxListed = 12
+
+// Unknown returns the error for a text that is not one of the known words. cause describes the
+// error, such as "is not a colour".
+func Unknown(text, cause string, known ...string) error {
+	want := Or(known...)
+	if len(known) > maxListed {
+		want = fmt.Sprintf("%s, … (%d)", strings.Join(known[:maxListed], ", "), len(known))
+	}
+	return &Error{Value: text, Cause: cause, Want: want, Nearest: Nearest(text, known...)}
+}
+
+// Meant returns a suggestion to append to an error, such as "; did you mean blue?", or "" if no
+// word is similar.
+func Meant(text string, words ...string) string {
+	if near := Nearest(text, words...); near != "" {
+		return "; did you mean " + near + "?"
+	}
+	return ""
+}
+
+// Or joins words: a, b or c.
+func Or(words ...string) string {
+	if n := len(words); n > 1 {
+		return strings.Join(words[:n-1], ", ") + " or " + words[n-1]
+	}
+	return strings.Join(words, "")
+}
+
+// Nearest returns the word that is most similar to text, or "" if none is similar. At most a
+// third of the letters may differ.
+func Nearest(text string, words ...string) string {
+	typed, best, least := []rune(strings.ToLower(strings.TrimSpace(text))), "", -1
+	if len(typed) > maxShown {
+		return ""
+	}
+	for _, w := range words {
+		d := distance(typed, []rune(strings.ToLower(w)))
+		if d <= max(1, len(typed)/3) && d < max(len(typed), 2) && (least < 0 || d < least) {
+			best, least = w, d
+		}
+	}
+	return best
+}
+
+// distance returns the number of letters to insert, remove, replace, or swap with the next
+// letter.
+func distance(a, b []rune) int {
+	before, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
+	for j := range last {
+		last[j] = j
+	}
+	for i := range a {
+		row[0] = i + 1
+		for j := range b {
+			replace := last[j]
+			if a[i] != b[j] {
+				replace++
+			}
+			row[j+1] = min(replace, last[j+1]+1, row[j]+1)
+			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
+				row[j+1] = min(row[j+1], before[j-1]+1)
+			}
+		}
+		before, last, row = last, row, before
+	}
+	return last[len(b)]
+}

@@ -1,0 +1,136 @@
+package value
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+)
+
+func TestDuration(t *testing.T) {
+	for text, want := range map[string]string{
+		"2m": "2m0s", "0": "0s", " 5min ": "5m0s", "5 minutes": "5m0s", "1 h 30 min": "1h30m0s", "1.5h": "1h30m0s", "90 SEC": "1m30s", "7d": "168h0m0s", "10分钟": "10m0s", "-3s": "-3s", "-2min": "-2m0s",
+		"120":          `"120" has no unit: want 120s or 120m`,
+		"5x":           `"5x" has an unknown unit "x": want a duration such as 30s, 5m or 1h30m`,
+		"5M":           `"5M" has an unknown unit "M": want a duration such as 30s, 5m or 1h30m`,
+		"soon":         `"soon" is not a duration: want a duration such as 30s, 5m or 1h30m`,
+		"":             `"" is not a duration: want a duration such as 30s, 5m or 1h30m`,
+		"1,5h":         `"1,5h" is not a duration: want a duration such as 30s, 5m or 1h30m`,
+		"99999999999d": `"99999999999d" is not a duration: want a duration such as 30s, 5m or 1h30m`,
+	} {
+		check(t, text, want, Duration)
+	}
+}
+
+func TestTime(t *testing.T) {
+	at := func(text string) (string, error) {
+		v, err := Time(text)
+		return v.Format(time.RFC3339), err
+	}
+	for text, want := range map[string]string{
+		"2027-12-24": "2027-12-24T00:00:00Z", " 2027-12-24 ": "2027-12-24T00:00:00Z", "2027/1/2": "2027-01-02T00:00:00Z", "2027-12-24 08:00": "2027-12-24T08:00:00Z",
+		"2027-12-24T08:00:00+08:00": "2027-12-24T08:00:00+08:00",
+		"24.12.2027":                `"24.12.2027" is not a time: want a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`,
+		"01/02/2027":                `"01/02/2027" is not a time: want a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`,
+	} {
+		check(t, text, want, at)
+	}
+}
+
+func TestNumbers(t *testing.T) {
+	for text, want := range map[string]string{
+		"12": "12", " 12 ": "12", "12.0": "12", "1e3": "1000",
+		"12.5": `"12.5" is not a whole number: want one such as 12`, "many": `"many" is not a number: want a whole number such as 12`,
+		"1,000":       `"1,000" is not a number that has one meaning: want a whole number such as 12, without commas`,
+		"6.22202E+18": `"6.22202E+18" is too large, or was rounded: want a whole number such as 12`,
+	} {
+		check(t, text, want, Whole)
+	}
+	for text, want := range map[string]string{"5": "5", "5 %": "5", "0.5%": "0.5", "5％": "5", "x%": `"x%" is not a percentage: want one such as 5 or 0.5`} {
+		check(t, text, want, Percent)
+	}
+	for text, want := range map[string]string{"2.5": "2.5", "2,5": `"2,5" has a comma: want a point, as in 2.5`, "NaN": `"NaN" is not a number: want one such as 2.5`} {
+		check(t, text, want, Number)
+	}
+	for text, want := range map[string]string{"True": "true", " yes": "true", "off": "false", "0": "false", "ture": `"ture" is neither true nor false: want true or false; did you mean true?`} {
+		check(t, text, want, Bool)
+	}
+}
+
+func check[T any](t *testing.T, text, want string, read func(string) (T, error)) {
+	t.Helper()
+	v, err := read(text)
+	got := fmt.Sprint(v)
+	if err != nil {
+		got = err.Error()
+	}
+	if got != want {
+		t.Errorf("%q: got %s, want %s", text, got, want)
+	}
+}
+
+func TestNearest(t *testing.T) {
+	for text, want := range map[string]string{
+		"bleu": "blue", "Gren": "green", "paymnet": "payment", "red": "", "x": "", "": "", strings.Repeat("long", 100): "",
+	} {
+		if got := Nearest(text, "blue", "green", "payment"); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestLists(t *testing.T) {
+	for _, tt := range []struct {
+		text        string
+		list, names []string
+	}{
+		{"order,payment", []string{"order", "payment"}, []string{"order", "payment"}},
+		{"sofa, desk,", []string{"sofa", "desk"}, []string{"sofa", "desk"}},
+		{"order\npayment\r\n\n", []string{"order", "payment"}, []string{"order", "payment"}},
+		{"杭州，上海、宁波", []string{"杭州", "上海", "宁波"}, []string{"杭州", "上海", "宁波"}},
+		{"New York, Rome", []string{"New York", "Rome"}, []string{"New", "York", "Rome"}},
+		{`"a,b" , "c ""d"""`, []string{"a,b", `c "d"`}, []string{"a,b", `c "d"`}},
+		{"cart=0;pay=3", []string{"cart=0;pay=3"}, []string{"cart=0", "pay=3"}},
+		{" , ", []string{}, []string{}},
+	} {
+		if got := List(tt.text); !slices.Equal(got, tt.list) {
+			t.Errorf("List(%q): got %q, want %q", tt.text, got, tt.list)
+		}
+		if got := Names(tt.text); !slices.Equal(got, tt.names) {
+			t.Errorf("Names(%q): got %q, want %q", tt.text, got, tt.names)
+		}
+	}
+}
+
+// TestListKeepsItems: quoted items stay unchanged, for any content.
+func TestListKeepsItems(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		items := rapid.SliceOf(rapid.StringN(1, 8, -1)).Draw(t, "items")
+		quoted := make([]string, len(items))
+		for i, item := range items {
+			quoted[i] = `"` + strings.ReplaceAll(item, `"`, `""`) + `"`
+		}
+		text := strings.Join(quoted, rapid.SampledFrom([]string{",", " , ", "，", "\n"}).Draw(t, "separator"))
+		if got := List(text); !slices.Equal(got, items) && len(items) > 0 {
+			t.Fatalf("%q: got %q, want %q", text, got, items)
+		}
+	})
+}
+
+func TestEnv(t *testing.T) {
+	for text, want := range map[string]string{
+		"public\n": "public", " BLUE_GREEN ": "BLUE_GREEN", "cart\r\n": "cart", `"cart"`: "cart", "'s3cret'\n": "s3cret", `" secret "`: " secret ",
+		`""quoted""`: `"quoted"`, `"`: `"`, "": "", `it"s`: `it"s`,
+	} {
+		if got := Env(text); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+	t.Setenv("BLUE_GREEN_TEST_VALUE", "'a'\n")
+	if got, ok := LookupEnv("BLUE_GREEN_TEST_VALUE"); got != "a" || !ok || Getenv("BLUE_GREEN_TEST_VALUE") != "a" {
+		t.Errorf("got %q, %t, want a", got, ok)
+	}
+}

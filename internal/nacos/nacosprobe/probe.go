@@ -1,0 +1,164 @@
+// Package nacosprobe finds out why a Nacos server is unavailable. nacos-sdk-go returns "client not
+// connected" for every reason, and writes the response to a failed login only to its own log.
+package nacosprobe
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
+)
+
+// Target describes the servers to check. One working server is enough.
+type Target struct {
+	Servers            []constant.ServerConfig
+	TLS                constant.TLSConfig
+	Username, Password string // Username "": no login
+}
+
+const (
+	grpcOffset = 1000
+	alertWait  = 300 * time.Millisecond // time for a server to refuse the client's certificate
+	maxAnswer  = 4096                   // bytes that are read of a response
+	maxQuote   = 200                    // bytes of a response without a known format that an error quotes
+)
+
+// Why connects to the servers like a client and logs in. It returns the errors with the addresses
+// if no server works, and nil otherwise. The error contains no secrets.
+func Why(ctx context.Context, t Target) error {
+	var config *tls.Config
+	if t.TLS.Enable {
+		var err error
+		if config, err = nacostls.Client(t.TLS); err != nil {
+			return err
+		}
+	}
+	errs := make([]error, len(t.Servers))
+	var wg sync.WaitGroup
+	for i, s := range t.Servers {
+		wg.Go(func() {
+			if errs[i] = dial(ctx, grpcAddress(s), config); errs[i] == nil && t.Username != "" {
+				errs[i] = login(ctx, s, config, t)
+			}
+		})
+	}
+	wg.Wait()
+	for _, err := range errs {
+		if err == nil {
+			return nil
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func grpcAddress(s constant.ServerConfig) string {
+	port := s.GrpcPort
+	if port == 0 {
+		port = s.Port + grpcOffset
+	}
+	return hostPort(s.IpAddr, port)
+}
+
+// hostPort joins host and port. host may already have brackets.
+func hostPort(host string, port uint64) string {
+	return net.JoinHostPort(strings.Trim(host, "[]"), strconv.FormatUint(port, 10))
+}
+
+// dial opens a connection like gRPC.
+func dial(ctx context.Context, address string, config *tls.Config) error {
+	var d net.Dialer
+	conn, err := d.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return fmt.Errorf("%s: %w", address, plain(err))
+	}
+	defer func() { _ = conn.Close() }()
+	if config == nil {
+		return nil
+	}
+	config = config.Clone()
+	config.NextProtos = []string{"h2"}
+	config.ServerName, _, _ = net.SplitHostPort(address)
+	secured := tls.Client(conn, config)
+	if err := secured.HandshakeContext(ctx); err != nil {
+		return fmt.Errorf("%s: TLS: %w", address, plain(err))
+	}
+	// With TLS 1.3, a server refuses the client's certificate only after the handshake.
+	if err := secured.SetReadDeadline(time.Now().Add(alertWait)); err != nil {
+		return err
+	}
+	if _, err := secured.Read(make([]byte, 1)); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+		return fmt.Errorf("%s: TLS: %w", address, plain(err))
+	}
+	return nil
+}
+
+// login requests a token like nacos-sdk-go.
+func login(ctx context.Context, s constant.ServerConfig, config *tls.Config, t Target) error {
+	scheme := s.Scheme
+	if scheme == "" {
+		scheme = nacostls.HTTP
+	}
+	place := scheme + "://" + hostPort(s.IpAddr, s.Port)
+	form := url.Values{"username": {t.Username}, "password": {t.Password}}
+	path := "/" + strings.Trim(s.ContextPath, "/") + "/v1/auth/users/login"
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, place+path, strings.NewReader(form.Encode()))
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}
+	res, err := client.Do(req)
+	if err != nil {
+		if e, ok := errors.AsType[*url.Error](err); ok {
+			err = e.Err
+		}
+		return fmt.Errorf("login of user %q at %s: %w", t.Username, place, plain(err))
+	}
+	defer func() { _ = res.Body.Close() }()
+	text, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer))
+	if err != nil || res.StatusCode == http.StatusOK {
+		return err
+	}
+	said := answer(text)
+	if t.Password != "" {
+		said = strings.ReplaceAll(said, t.Password, "***")
+	}
+	return fmt.Errorf("login of user %q at %s: status %d: %s", t.Username, place, res.StatusCode, said)
+}
+
+// answer returns the message in a response body. It omits parts that differ in each attempt.
+func answer(body []byte) string {
+	var known struct {
+		Message string `json:"message"`
+		Error   string `json:"error"`
+	}
+	if json.Unmarshal(body, &known) == nil && known.Message+known.Error != "" {
+		return cmp.Or(known.Message, known.Error)
+	}
+	text := strings.Join(strings.Fields(string(body)), " ")
+	return text[:min(len(text), maxQuote)]
+}
+
+// plain removes the addresses from a network error, because the local address differs in each
+// attempt.
+func plain(err error) error {
+	if e, ok := errors.AsType[*net.OpError](err); ok && e.Err != nil {
+		return e.Err
+	}
+	return err
+}

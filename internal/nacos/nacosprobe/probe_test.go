@@ -1,0 +1,127 @@
+package nacosprobe
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+	"go.uber.org/goleak"
+
+	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// serve starts a server that accepts logins, and returns its configuration. The gRPC port is the
+// same as the HTTP port.
+func serve(t *testing.T, config *tls.Config) constant.ServerConfig {
+	t.Helper()
+	srv := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/nacos/v1/auth/users/login" || r.PostFormValue("password") != "right" {
+			http.Error(w, "unknown user!\n "+r.PostFormValue("password"), http.StatusForbidden)
+			return
+		}
+		fmt.Fprint(w, `{"accessToken":"x"}`)
+	}))
+	srv.Config.ErrorLog = log.New(io.Discard, "", 0)
+	scheme := "http"
+	if config != nil {
+		scheme, srv.TLS = "https", config
+		srv.StartTLS()
+	} else {
+		srv.Start()
+	}
+	t.Cleanup(srv.Close)
+	host, port, err := net.SplitHostPort(srv.Listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, err := strconv.ParseUint(port, 10, 16)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return constant.ServerConfig{Scheme: scheme, IpAddr: host, Port: n, GrpcPort: n, ContextPath: "/nacos"}
+}
+
+// closed returns the configuration of a server that does not listen.
+func closed(t *testing.T) constant.ServerConfig {
+	t.Helper()
+	return constant.ServerConfig{IpAddr: "127.0.0.1", Port: 1, GrpcPort: uint64(freeport.New(t))}
+}
+
+func TestWhy(t *testing.T) {
+	files, other := tlstest.New(t), tlstest.New(t)
+	plain, secured, mutual, away := serve(t, nil), serve(t, files.Server(t, false)), serve(t, files.Server(t, true)), closed(t)
+	mixed := secured
+	mixed.Scheme = "http"
+	trusting := constant.TLSConfig{Enable: true, CaFile: files.CA}
+	own := constant.TLSConfig{Enable: true, CaFile: files.CA, CertFile: files.ClientCert, KeyFile: files.ClientKey}
+	stranger := own
+	stranger.CertFile, stranger.KeyFile = other.ClientCert, other.ClientKey
+	one := func(s constant.ServerConfig) []constant.ServerConfig { return []constant.ServerConfig{s} }
+	tests := []struct {
+		name   string
+		target Target
+		want   []string // parts of the error; nil: no error
+	}{
+		{"well", Target{Servers: one(plain)}, nil},
+		{"login", Target{Servers: one(plain), Username: "u", Password: "right"}, nil},
+		{"wrong password", Target{Servers: one(plain), Username: "u", Password: "geheim"}, []string{`login of user "u" at http://127.0.0.1:`, "status 403", "unknown user! ***"}},
+		{"nobody listens", Target{Servers: one(away)}, []string{grpcAddress(away), "connection refused"}},
+		{"one of two", Target{Servers: []constant.ServerConfig{away, plain}}, nil},
+		{"TLS", Target{Servers: one(secured), TLS: trusting, Username: "u", Password: "right"}, nil},
+		{"mutual TLS", Target{Servers: one(mutual), TLS: own, Username: "u", Password: "right"}, nil},
+		{"another CA", Target{Servers: one(secured), TLS: constant.TLSConfig{Enable: true, CaFile: other.CA}}, []string{grpcAddress(secured), "TLS: ", "certificate signed by unknown authority"}},
+		{"no certificate", Target{Servers: one(mutual), TLS: trusting}, []string{grpcAddress(mutual), "TLS: ", "certificate required"}},
+		{"a stranger's certificate", Target{Servers: one(mutual), TLS: stranger}, []string{grpcAddress(mutual), "TLS: ", "unknown certificate authority"}},
+		{"no TLS there", Target{Servers: one(plain), TLS: trusting}, []string{grpcAddress(plain), "TLS: ", "first record does not look like a TLS handshake"}},
+		{"login in clear at TLS", Target{Servers: one(mixed), TLS: trusting, Username: "u", Password: "right"}, []string{"login", "status 400"}},
+		{"file is gone", Target{Servers: one(secured), TLS: constant.TLSConfig{Enable: true, CaFile: "/nowhere"}}, []string{"/nowhere"}},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			err := Why(ctx, tt.target)
+			if tt.want == nil {
+				if err != nil {
+					t.Errorf("Why = %v, want nil", err)
+				}
+				return
+			}
+			for _, want := range tt.want {
+				if err == nil || !strings.Contains(err.Error(), want) {
+					t.Errorf("Why = %v, want %q in it", err, want)
+				}
+			}
+			if err != nil && strings.Contains(err.Error(), "geheim") {
+				t.Errorf("Why = %v, with the password", err)
+			}
+		})
+	}
+}
+
+func TestAnswer(t *testing.T) {
+	for body, want := range map[string]string{
+		`{"timestamp":"2026-11-21T16:07:16.008+00:00","status":500,"error":"Internal Server Error","path":"/x"}`: "Internal Server Error",
+		`{"code":403,"message":"unknown user!"}`: "unknown user!",
+		"plain\n text":                           "plain text",
+		`[]`:                                     "[]",
+		strings.Repeat("x", 500):                 strings.Repeat("x", maxQuote),
+	} {
+		if got := answer([]byte(body)); got != want {
+			t.Errorf("answer(%q) = %q, want %q", body, got, want)
+		}
+	}
+}

@@ -1,0 +1,119 @@
+package nacosprobe
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	limit = 2 * time.Second  // of one check
+	fresh = 10 * time.Second // how long a result is valid, and the minimum time between two checks
+)
+
+// Prober checks why servers are unavailable, one check at a time. Its methods may be called
+// concurrently.
+type Prober struct {
+	target Target
+	ctx    context.Context // ends with Close
+	cancel context.CancelFunc
+	wg     sync.WaitGroup
+
+	mu      sync.Mutex
+	closed  bool
+	at      time.Time
+	current *look
+}
+
+// look is one check with its result.
+type look struct {
+	done chan struct{} // closed when err is set
+	err  error
+}
+
+// New returns a prober. It connects only when there is an error to explain.
+func New(target Target) *Prober {
+	p := &Prober{target: target}
+	p.ctx, p.cancel = context.WithCancel(context.Background())
+	return p
+}
+
+// unanswered is an error of nacos-sdk-go together with the result of a check.
+type unanswered struct{ cause, found error }
+
+func (e *unanswered) Error() string {
+	if notConnected(e.cause) {
+		return e.found.Error()
+	}
+	return e.found.Error() + " (" + strings.Join(strings.Fields(e.cause.Error()), " ") + ")"
+}
+
+// errSilent is for servers that accept connections, because their operating system does, but do not
+// respond to requests.
+var errSilent = errors.New("the server takes connections but does not answer; it may hang or be starting")
+
+// notConnected reports whether err is nacos-sdk-go's error for a client without a connection. Its
+// text contains no information about the server, and mentions local files that are irrelevant here.
+func notConnected(err error) bool { return strings.Contains(err.Error(), "client not connected") }
+
+func (e *unanswered) Unwrap() []error { return []error{e.cause, e.found} }
+
+// Explain adds the result of a check to an error. It waits for the check until ctx ends at most. A
+// later result is used for the next error.
+func (p *Prober) Explain(ctx context.Context, err error) error {
+	if err == nil || errors.Is(err, context.Canceled) {
+		return err
+	}
+	l := p.look()
+	if l == nil {
+		return err
+	}
+	select {
+	case <-l.done:
+	case <-ctx.Done():
+		select {
+		case <-l.done:
+		default:
+			return err
+		}
+	}
+	switch {
+	case l.err != nil:
+		return &unanswered{cause: err, found: l.err}
+	case notConnected(err):
+		return &unanswered{cause: err, found: errSilent}
+	}
+	return err
+}
+
+// look returns the latest check, and starts a new one if the latest is too old.
+func (p *Prober) look() *look {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closed || len(p.target.Servers) == 0 {
+		return nil
+	}
+	if p.current != nil && time.Since(p.at) < fresh {
+		return p.current
+	}
+	l := &look{done: make(chan struct{})}
+	p.current, p.at = l, time.Now()
+	p.wg.Go(func() {
+		defer close(l.done)
+		ctx, cancel := context.WithTimeout(p.ctx, limit)
+		defer cancel()
+		l.err = Why(ctx, p.target)
+	})
+	return l
+}
+
+// Close stops a running check. It may be called several times.
+func (p *Prober) Close() {
+	p.mu.Lock()
+	p.closed = true
+	p.mu.Unlock()
+	p.cancel()
+	p.wg.Wait()
+}

@@ -1,0 +1,42 @@
+package naming
+
+import (
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+func TestOneByOne(t *testing.T) {
+	var now, most atomic.Int32
+	var all sync.WaitGroup
+	for range 50 {
+		all.Go(func() {
+			OneByOne(func() {
+				if n := now.Add(1); n > most.Load() {
+					most.Store(n)
+				}
+				<-time.After(time.Millisecond)
+				now.Add(-1)
+			})
+		})
+	}
+	all.Wait()
+	if n := most.Load(); n != 1 {
+		t.Errorf("%d were closed at once", n)
+	}
+}
+
+func TestOneThatHangs(t *testing.T) {
+	hung, end := make(chan struct{}), make(chan struct{})
+	var all sync.WaitGroup
+	all.Go(func() {
+		OneByOne(func() {
+			close(hung)
+			<-end
+		})
+	})
+	<-hung
+	OneByOne(func() { close(end) }) // would otherwise wait forever
+	all.Wait()
+}

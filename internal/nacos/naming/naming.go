@@ -1,0 +1,137 @@
+// Package naming provides a connection to the registry of Nacos that sends a request for each read.
+// It uses the layer below the naming client of nacos-sdk-go. The naming client returns cached lists
+// instead of current ones, and opens a UDP port on all interfaces for servers of version 1.
+package naming
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client/naming_cache"
+	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client/naming_grpc"
+	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+	"github.com/nacos-group/nacos-sdk-go/v2/common/http_agent"
+	"github.com/nacos-group/nacos-sdk-go/v2/common/nacos_server"
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+	"github.com/nacos-group/nacos-sdk-go/v2/util"
+)
+
+// Client is one connection. Its methods may be called concurrently.
+type Client struct {
+	*naming_grpc.NamingGrpcProxy
+	holder    *naming_cache.ServiceInfoHolder // contains the pushed lists
+	namespace string
+	cancel    context.CancelFunc
+}
+
+// Open connects to the registry. It may wait for the server. It returns an error while an address
+// server lists no servers.
+func Open(servers []constant.ServerConfig, client constant.ClientConfig) (*Client, error) {
+	if len(servers) == 0 {
+		if err := CheckEndpoint(client); err != nil {
+			return nil, err
+		}
+	}
+	if client.NamespaceId == "" {
+		client.NamespaceId = constant.DEFAULT_NAMESPACE_ID
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	agent := &http_agent.HttpAgent{TlsConfig: client.TLSCfg}
+	header := map[string][]string{"Client-Version": {constant.CLIENT_VERSION}, "User-Agent": {constant.CLIENT_VERSION}, "Request-Module": {"Naming"}}
+	server, err := nacos_server.NewNacosServer(ctx, servers, client, agent, client.TimeoutMs, client.Endpoint, header)
+	if err != nil {
+		cancel()
+		return nil, fmt.Errorf("nacos: %w", err)
+	}
+	holder := naming_cache.NewServiceInfoHolder(client.NamespaceId, client.CacheDir, client.UpdateCacheWhenEmpty, client.NotLoadCacheAtStart)
+	proxy, err := naming_grpc.NewNamingGrpcProxy(ctx, client, server, holder)
+	if err != nil {
+		cancel()
+		return nil, fmt.Errorf("nacos: %w", err)
+	}
+	return &Client{NamingGrpcProxy: proxy, holder: holder, namespace: client.NamespaceId, cancel: cancel}, nil
+}
+
+// ErrRefused is returned if the server refuses to list services or instances, for instance because
+// the user has no permission to read them. nacos-sdk-go (v2.3.5) returns an empty list in this
+// case.
+var ErrRefused = errors.New("refused by Nacos; the user may have no right to read it")
+
+// Instances requests the enabled instances of a service from the server. An empty group is the
+// default group. The error wraps [ErrRefused] if the server refuses the request.
+func (c *Client) Instances(group, service string) ([]model.Instance, error) {
+	if group == "" {
+		group = constant.DEFAULT_GROUP
+	}
+	info, err := c.QueryInstancesOfService(service, group, "", 0, false)
+	if err != nil {
+		return nil, err
+	}
+	if info.Name == "" { // every list contains the name of its service, a refusal does not
+		return nil, fmt.Errorf("list instances of %s: %w", service, ErrRefused)
+	}
+	return info.Hosts, nil
+}
+
+const pageSize = 500 // names of services per request
+
+// Services requests the names of all services in a group from the server, and returns them sorted.
+// The list still contains a service for some time after its last instance has left. The error wraps
+// [ErrRefused] if the server refuses the request.
+func (c *Client) Services(group string) ([]string, error) {
+	var names []string
+	for page, seen := uint32(1), int64(0); ; page++ {
+		list, err := c.GetServiceList(page, pageSize, group, c.namespace, &model.ExpressionSelector{})
+		if err != nil {
+			return nil, err
+		}
+		if list.Doms == nil { // an empty list is not nil, but that of a refusal is
+			return nil, fmt.Errorf("list services of group %s: %w", group, ErrRefused)
+		}
+		names = append(names, list.Doms...)
+		seen += int64(len(list.Doms))
+		if len(list.Doms) == 0 || seen >= list.Count {
+			slices.Sort(names)
+			return slices.Compact(names), nil
+		}
+	}
+}
+
+// Follow calls changed, from any goroutine, when the instances of a service may have changed, until
+// stop is called. Pushes can be lost or merged, so the caller must request the current instances
+// itself.
+func (c *Client) Follow(group, service string, changed func()) (stop func(), err error) {
+	full := util.GetGroupName(service, group)
+	pushed := func([]model.Instance, error) { changed() }
+	callback := naming_cache.NewSubscribeCallbackFuncWrapper(naming_cache.NewClusterSelector(nil), &pushed)
+	c.holder.RegisterCallback(full, "", callback)
+	info, err := c.Subscribe(service, group, "")
+	if err == nil && info.Name == "" {
+		err = fmt.Errorf("subscribe to %s: %w", service, ErrRefused)
+	}
+	if err != nil {
+		c.holder.DeregisterCallback(full, "", callback)
+		return nil, err
+	}
+	return func() {
+		c.holder.DeregisterCallback(full, "", callback)
+		if !c.holder.IsSubscribed(full, "") {
+			_ = c.Unsubscribe(service, group, "")
+		}
+	}, nil
+}
+
+// Close ends the connection. It may hang if the server is unreachable.
+func (c *Client) Close() {
+	OneByOne(c.CloseClient)
+	c.cancel()
+}
+
+// NotConnected reports whether a client has refused a request because it has no connection.
+// nacos-sdk-go has no error type for this, so NotConnected checks the text.
+func NotConnected(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "client not connected")
+}

@@ -1,0 +1,132 @@
+package sdk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"time"
+)
+
+// GoodbyePrefix and a number below 16 form the name of a document. It lists the boot IDs of
+// processes that shut down in order while a channel was active. The report of such a process ends
+// with the process. If no command runs at that moment, control needs the document to distinguish
+// the process from a lost one.
+const GoodbyePrefix = "bluegreen.goodbye."
+
+const (
+	goodbyeParts = 16   // number of documents; with several, processes that end at the same time rarely conflict
+	maxGoodbyes  = 1000 // maximum boot IDs in one document; the oldest are dropped
+
+	// noteLimit is how long a process that shuts down waits until its note is written.
+	noteLimit = 2 * time.Second
+)
+
+// goodbyes is the content of one of these documents.
+type goodbyes struct {
+	APIVersion string   `yaml:"apiVersion"`
+	Boots      []string `yaml:"boots,flow"` // oldest first
+}
+
+// Validate implements the interface that [Read] needs.
+func (g *goodbyes) Validate() error {
+	if g.APIVersion != APIVersion {
+		return &FieldError{Field: "apiVersion", Err: fmt.Errorf("%w %q", ErrUnknownVersion, g.APIVersion)}
+	}
+	return nil
+}
+
+func goodbyeID(boot string) string {
+	return fmt.Sprintf("%s%d", GoodbyePrefix, crc32.ChecksumIEEE([]byte(boot))%goodbyeParts)
+}
+
+func readGoodbyes(dataID, text string) (*goodbyes, error) {
+	g := &goodbyes{APIVersion: APIVersion}
+	if text == "" {
+		return g, nil
+	}
+	if err := Read(text, g); err != nil {
+		return nil, fmt.Errorf("%s: %w", dataID, err)
+	}
+	return g, nil
+}
+
+// SaidGoodbye returns the boot IDs of the processes that recorded an orderly shutdown. load
+// returns a document of the rules' source, or "" if it does not exist. If some documents cannot
+// be read, SaidGoodbye returns an error and the boot IDs that it found in the others.
+func SaidGoodbye(ctx context.Context, load func(ctx context.Context, dataID string) (string, error), boots []string) (said []string, err error) {
+	documents := map[string]*goodbyes{}
+	var errs []error
+	for _, boot := range boots {
+		id := goodbyeID(boot)
+		if _, known := documents[id]; !known {
+			documents[id] = nil
+			text, err := load(ctx, id)
+			if err == nil {
+				documents[id], err = readGoodbyes(id, text)
+			}
+			if err != nil {
+				errs = append(errs, err)
+			}
+		}
+		if g := documents[id]; g != nil && slices.Contains(g.Boots, boot) {
+			said = append(said, boot)
+		}
+	}
+	return said, errors.Join(errs...)
+}
+
+// notebook is a source that processes can write to, such as sdk/nacos.Nacos.
+type notebook interface {
+	Load(ctx context.Context, dataID string) (string, error)
+	Publish(ctx context.Context, dataID, content, old string) error
+}
+
+// noteGoodbye writes the process's boot ID to the source if control could miss the process. A
+// failure does not fail the shutdown: without the note, an operator must confirm that the process
+// is dead.
+func (c *Client) noteGoodbye(ctx context.Context) {
+	notes, ok := c.source.(notebook)
+	if !ok || c.cfg.reporter == nil || !slices.ContainsFunc(c.Rules().Channels(), (*Channel).IsActive) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, noteLimit)
+	defer cancel()
+	err := c.bounded(ctx, hook{name: "goodbye", stop: func(ctx context.Context) error { return note(ctx, notes, c.id.Boot) }}, 0)
+	if err != nil {
+		c.cfg.logger.Warn("bluegreen: the end of this process is not noted: a release may take it for lost", "boot", c.id.Boot, "error", err)
+	}
+}
+
+func note(ctx context.Context, notes notebook, boot string) error {
+	publish := notes.Publish
+	if n, ok := notes.(interface {
+		Swap(ctx context.Context, dataID, content, old string) error
+	}); ok {
+		publish = n.Swap // the same without the additional reads
+	}
+	id := goodbyeID(boot)
+	for i := 1; ; i++ {
+		old, err := notes.Load(ctx, id)
+		if err != nil {
+			return err
+		}
+		g, err := readGoodbyes(id, old)
+		if err != nil {
+			return err
+		}
+		g.Boots = append(g.Boots, boot)
+		g.Boots = g.Boots[max(0, len(g.Boots)-maxGoodbyes):]
+		text, err := Render(g)
+		if err != nil {
+			return err
+		}
+		if err = publish(ctx, id, text, old); err == nil || !errors.Is(err, ErrConflict) {
+			return err
+		}
+		if !pause(ctx, RandomDelay(time.Duration(min(i, 20))*10*time.Millisecond)) {
+			return err
+		}
+	}
+}

@@ -1,0 +1,124 @@
+package sdk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// writableSource is a source that processes may write to.
+type writableSource struct {
+	*MemorySource
+	publish func(attempt int) error // called before each write; nil: no error
+	tried   int
+}
+
+func newWritableSource(t *testing.T, channels ...*Channel) *writableSource {
+	t.Helper()
+	memory, err := NewMemorySource(channels...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &writableSource{MemorySource: memory}
+}
+
+func (s *writableSource) Publish(ctx context.Context, dataID, content, old string) error {
+	s.tried++
+	if s.publish != nil {
+		if err := s.publish(s.tried); err != nil {
+			return err
+		}
+	}
+	if now, err := s.Load(ctx, dataID); err != nil || now != old {
+		return errors.Join(err, ErrConflict)
+	}
+	s.Put(dataID, content)
+	return nil
+}
+
+// A process that ends while a channel is active leaves a note that control can read.
+func TestGoodbyeIsNoted(t *testing.T) {
+	errRefused := errors.New("no permission")
+	for _, tt := range []struct {
+		name    string
+		channel *Channel
+		publish func(attempt int) error
+		noted   bool
+		warned  int
+	}{
+		{"during a release", channel(), nil, true, 0},
+		{"without a release", channel(idle), nil, false, 0},
+		{"after another process was faster", channel(), func(n int) error {
+			if n < 4 {
+				return fmt.Errorf("publish: %w", ErrConflict)
+			}
+			return nil
+		}, true, 0},
+		{"in a source that refuses", channel(), func(int) error { return errRefused }, false, 1},
+		{"in a source that hangs", channel(), func(int) error { <-time.After(time.Hour); return errRefused }, false, 1},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				source := newWritableSource(t, tt.channel)
+				source.publish = tt.publish
+				log := &syncBuffer{}
+				id := Identity{Service: "gateway", Boot: "b1"}
+				c, err := NewClient(id, source, WithLastGoodFile(""), WithLogger(slog.New(slog.NewTextHandler(log, nil))), WithReporter(&counting{}))
+				if err != nil {
+					t.Fatal(err)
+				}
+				synctest.Wait()
+				began := time.Now()
+				if err := c.Shutdown(t.Context()); err != nil {
+					t.Errorf("Shutdown: %v", err)
+				}
+				if took := time.Since(began); took > noteLimit+patience {
+					t.Errorf("Shutdown took %v", took)
+				}
+				said, err := SaidGoodbye(t.Context(), source.Load, []string{"b0", "b1"})
+				if err != nil || slices.Contains(said, "b0") || slices.Contains(said, "b1") != tt.noted {
+					t.Errorf("SaidGoodbye = %v, %v; want b1 %t", said, err, tt.noted)
+				}
+				if got := log.count("is not noted"); got != tt.warned {
+					t.Errorf("%d warnings, want %d", got, tt.warned)
+				}
+				<-time.After(2 * time.Hour) // the hanging publish ends
+			})
+		})
+	}
+}
+
+// A full document keeps the newest boot IDs, and an unreadable document does not hide the others.
+func TestGoodbyesAreBounded(t *testing.T) {
+	source := newWritableSource(t)
+	full := &goodbyes{APIVersion: APIVersion}
+	for i := range maxGoodbyes {
+		full.Boots = append(full.Boots, fmt.Sprint("old", i))
+	}
+	text, err := Render(full)
+	if err != nil {
+		t.Fatal(err)
+	}
+	source.Put(goodbyeID("b1"), text)
+	if err := note(t.Context(), source, "b1"); err != nil {
+		t.Fatal(err)
+	}
+	text, _ = source.Load(t.Context(), goodbyeID("b1"))
+	g, err := readGoodbyes("", text)
+	if err != nil || len(g.Boots) != maxGoodbyes || g.Boots[0] != "old1" || g.Boots[maxGoodbyes-1] != "b1" {
+		t.Errorf("%d boot ids, %v, want %d without the oldest", len(g.Boots), err, maxGoodbyes)
+	}
+	other := "b2"
+	for i := 3; goodbyeID(other) == goodbyeID("b1"); i++ {
+		other = fmt.Sprint("b", i)
+	}
+	source.Put(goodbyeID(other), "{")
+	if said, err := SaidGoodbye(t.Context(), source.Load, []string{other, "b1"}); err == nil || !slices.Equal(said, []string{"b1"}) {
+		t.Errorf("SaidGoodbye = %v, %v; want b1 and an error for the other document", said, err)
+	}
+}

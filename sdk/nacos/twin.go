@@ -1,0 +1,75 @@
+package nacos
+
+import (
+	"context"
+	"slices"
+	"sync"
+)
+
+// Nacos 3.0 to 3.2 store two copies of each document of the public namespace. For a publish, the
+// server compares both copies with the document to be replaced: first a hidden copy, then the one
+// that clients read. Every 30 s, a task of the server synchronizes the copies. If this happens
+// during a publish, the task can restore an older version of the hidden copy. From then on, the
+// server rejects every publish, even with a correct comparison, until the task has run again.
+//
+// A publisher can repair this if it knows the restored version: it replaces that version with the
+// document that clients read. The server then changes the hidden copy. It refuses to change the
+// other copy, which has a newer version.
+
+const (
+	keptVersions  = 8    // per document
+	keptDocuments = 1024 // documents with remembered versions
+)
+
+// versions remembers the checksums of versions that this process has replaced.
+type versions struct {
+	mu   sync.Mutex
+	byID map[string][]string // oldest first
+}
+
+// replaced records that this process has replaced a version.
+func (v *versions) replaced(dataID, sum string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.byID == nil || len(v.byID) >= keptDocuments && v.byID[dataID] == nil {
+		v.byID = map[string][]string{}
+	}
+	known := append(v.byID[dataID], sum)
+	v.byID[dataID] = slices.Clone(known[max(0, len(known)-keptVersions):])
+}
+
+// before returns the versions that this process has replaced, newest first.
+func (v *versions) before(dataID string) []string {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	known := slices.Clone(v.byID[dataID])
+	slices.Reverse(known)
+	return known
+}
+
+// hasTwins reports whether the server may store two copies of each document.
+func (n *Nacos) hasTwins() bool { return n.cfg.Namespace == "" || n.cfg.Namespace == "public" }
+
+// publishOverTwin publishes content over old after the server has rejected the comparison
+// although old is the current document. It reports whether the publish has succeeded.
+//
+// It never replaces any document but old: all publishes have different contents, so a replaced
+// version cannot become the current one again.
+func (n *Nacos) publishOverTwin(ctx context.Context, dataID, content, old string) bool {
+	if old == "" || !n.hasTwins() {
+		return false
+	}
+	if n.put(ctx, dataID, content, sumOf(content)) == nil {
+		return true // content was already published, but reads lag behind
+	}
+	for _, stale := range append([]string{sumOf(content)}, n.versions.before(dataID)...) {
+		if ctx.Err() != nil {
+			return false
+		}
+		_ = n.put(ctx, dataID, old, stale) // also returns an error if it has repaired the hidden copy
+		if n.put(ctx, dataID, content, sumOf(old)) == nil {
+			return true
+		}
+	}
+	return false
+}

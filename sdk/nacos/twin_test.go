@@ -1,0 +1,85 @@
+package nacos
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// twins makes a server keep a hidden copy of each document. The server compares and writes the
+// hidden copy first, like Nacos 3.0 to 3.2 in the public namespace.
+type twins struct {
+	mu     sync.Mutex
+	hidden map[string]string
+}
+
+func withTwins(srv *devstack.Server) *twins {
+	w := &twins{hidden: map[string]string{}}
+	srv.Control("ConfigPublishRequest", func(r devstack.Request) (bool, error) {
+		var body struct {
+			DataID, Content string
+			AdditionMap     map[string]string
+			CasMd5          string
+		}
+		if err := json.Unmarshal(r.Body, &body); err != nil {
+			return false, err
+		}
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if now, ok := w.hidden[body.DataID]; ok && body.CasMd5 != "" && body.CasMd5 != sumOf(now) {
+			return false, errors.New("cas publish fail, server md5 may have changed")
+		}
+		w.hidden[body.DataID] = body.Content
+		return false, nil
+	})
+	return w
+}
+
+func (w *twins) set(dataID, content string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.hidden[dataID] = content
+}
+
+// The server rejects a correct comparison because its hidden copy is outdated. The publisher that
+// has written the outdated version can still publish.
+func TestPublishOverTwin(t *testing.T) {
+	srv := devstack.RunT(t)
+	w := withTwins(srv)
+	n, ctx := open(t, testConfig(t, srv)), testContext(t)
+	old := ""
+	for i := range 5 {
+		next := fmt.Sprintf("version %d", i)
+		if err := n.Swap(ctx, "doc", next, old); err != nil {
+			t.Fatal(err)
+		}
+		old = next
+	}
+	for _, stale := range []string{"version 3", "version 1", "next"} {
+		w.set("doc", stale)
+		if err := n.Swap(ctx, "doc", "next", old); err != nil {
+			t.Errorf("with %q in the hidden copy: %v", stale, err)
+		}
+		if err := n.Swap(ctx, "doc", old+".", "next"); err != nil {
+			t.Errorf("after %q was in the hidden copy: %v", stale, err)
+		}
+		old += "."
+	}
+
+	// A document of another publisher is never replaced.
+	if err := srv.Publish(sdk.Group, "doc", "of another"); err != nil {
+		t.Fatal(err)
+	}
+	w.set("doc", "version 3")
+	if err := n.Swap(ctx, "doc", "mine", old); !errors.Is(err, ErrConflict) {
+		t.Errorf("over another document: %v, want %v", err, ErrConflict)
+	}
+	if now, _ := srv.Config(sdk.Group, "doc"); now != "of another" {
+		t.Errorf("document is %q, want that of the other one", now)
+	}
+}

@@ -1,0 +1,95 @@
+package crossings
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// jaegerTrace contains the required fields of a trace in the JSON of Jaeger's API.
+type jaegerTrace struct {
+	Spans     []jaegerSpan `json:"spans"`
+	Processes map[string]struct {
+		Service string `json:"serviceName"`
+	} `json:"processes"`
+}
+
+type jaegerSpan struct {
+	TraceID    string `json:"traceID"`
+	SpanID     string `json:"spanID"`
+	Parent     string `json:"parentSpanID"` // older versions
+	Name       string `json:"operationName"`
+	References []struct {
+		Type   string `json:"refType"`
+		SpanID string `json:"spanID"`
+	} `json:"references"`
+	Tags []jaegerTag `json:"tags"`
+	Logs []struct {
+		Fields []jaegerTag `json:"fields"`
+	} `json:"logs"`
+	Process string `json:"processID"`
+}
+
+type jaegerTag struct {
+	Key   string          `json:"key"`
+	Value json.RawMessage `json:"value"`
+}
+
+// text returns the value of a tag with text, and "" for other types.
+func (t *jaegerTag) text() (text string) {
+	_ = json.Unmarshal(t.Value, &text) // the error means that the value is not text
+	return text
+}
+
+func (t *jaegerTrace) spans(each func(Span)) error {
+	for i := range t.Spans {
+		s, err := t.Spans[i].span()
+		if err != nil {
+			return err
+		}
+		s.Service = t.Processes[t.Spans[i].Process].Service
+		each(s)
+	}
+	return nil
+}
+
+func (from *jaegerSpan) span() (Span, error) {
+	s, parent := Span{Name: from.Name}, from.Parent
+	for _, r := range from.References {
+		if r.Type == "CHILD_OF" || r.Type == "FOLLOWS_FROM" && parent == "" {
+			parent = r.SpanID
+		}
+	}
+	for _, id := range []struct {
+		into []byte
+		text string
+		what string
+	}{{s.Trace[:], from.TraceID, "traceID"}, {s.ID[:], from.SpanID, "spanID"}, {s.Parent[:], parent, "parent"}} {
+		digits := 2 * len(id.into)
+		if err := readID(id.into, strings.Repeat("0", max(0, digits-len(id.text)))+id.text); err != nil {
+			return s, fmt.Errorf("%s %q: %w", id.what, id.text, err)
+		}
+	}
+	for i := range from.Tags {
+		key, text := from.Tags[i].Key, from.Tags[i].text()
+		s.Consumer = s.Consumer || key == "span.kind" && text == "consumer"
+		s.Attribute(key, text)
+	}
+	for i := range from.Logs {
+		var l Left
+		event := ""
+		for j := range from.Logs[i].Fields {
+			f := &from.Logs[i].Fields[j]
+			if f.Key == "event" {
+				event = f.text()
+			}
+			l.Attribute(f.Key, f.text())
+		}
+		if event == tracing.EventCrossing {
+			s.Left = append(s.Left, l)
+		}
+	}
+	return s, nil
+}

@@ -1,0 +1,54 @@
+package crossings
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/klauspost/compress/zstd"
+)
+
+// ErrProtobuf means that a file contains OTLP as protobuf.
+var ErrProtobuf = errors.New("this is protobuf: set format: json in the Collector's file exporter")
+
+var zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd}
+
+const (
+	lengthSize       = 4    // length of a record, big endian
+	resourceSpansTag = 0x0a // first byte of an export request in protobuf
+	maxZstdWindow    = 128 << 20
+)
+
+func readZstd(r io.Reader, each func(Span)) error {
+	plain, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow))
+	if err != nil {
+		return fmt.Errorf("zstd: %w", err)
+	}
+	defer plain.Close()
+	return readJSON(plain, each)
+}
+
+// records reads the content of records that begin with their length. The Collector's file
+// exporter writes this format if it compresses; each record is a zstd frame.
+type records struct {
+	in   io.Reader
+	left uint32 // remaining bytes of the current record
+}
+
+// Read implements [io.Reader].
+func (r *records) Read(p []byte) (int, error) {
+	for r.left == 0 {
+		var length [lengthSize]byte
+		if _, err := io.ReadFull(r.in, length[:]); err != nil {
+			return 0, err
+		}
+		r.left = binary.BigEndian.Uint32(length[:])
+	}
+	n, err := r.in.Read(p[:min(len(p), int(r.left))])
+	r.left -= uint32(n)
+	if errors.Is(err, io.EOF) && r.left > 0 {
+		err = io.ErrUnexpectedEOF
+	}
+	return n, err
+}

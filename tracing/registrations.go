@@ -1,0 +1,65 @@
+package tracing
+
+import (
+	"reflect"
+	"sync"
+
+	"go.opentelemetry.io/otel/metric"
+	"go.opentelemetry.io/otel/metric/embedded"
+)
+
+// registrations contains one callback for each meter, even if the counters are registered several
+// times. With two callbacks, the exported value would be the sum of both.
+type registrations struct {
+	mu    sync.Mutex
+	known *map[metric.Meter]*registration // a pointer, so that [Counters] stays comparable; nil: none yet
+}
+
+// registration is a callback with the number of its users.
+type registration struct {
+	metric.Registration
+	users int
+}
+
+// share returns the registration for the meter. For the first user, it calls register to create
+// it. The registration ends when the last user calls Unregister.
+func (r *registrations) share(meter metric.Meter, register func() (metric.Registration, error)) (metric.Registration, error) {
+	if !reflect.TypeOf(meter).Comparable() {
+		return register()
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.known == nil {
+		r.known = &map[metric.Meter]*registration{}
+	}
+	shared := (*r.known)[meter]
+	if shared == nil {
+		made, err := register()
+		if err != nil {
+			return nil, err
+		}
+		shared = &registration{Registration: made}
+		(*r.known)[meter] = shared
+	}
+	shared.users++
+	return &use{end: sync.OnceValue(func() error { return r.leave(meter, shared) })}, nil
+}
+
+func (r *registrations) leave(meter metric.Meter, shared *registration) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if shared.users--; shared.users > 0 {
+		return nil
+	}
+	delete(*r.known, meter)
+	return shared.Unregister()
+}
+
+// use is the registration of one user.
+type use struct {
+	embedded.Registration
+	end func() error
+}
+
+// Unregister implements metric.Registration.
+func (u *use) Unregister() error { return u.end() }
