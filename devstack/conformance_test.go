@@ -10,9 +10,11 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/devstack/conformance"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
-// direct reads the instances from the server itself, so that it works while connections are refused.
+// direct reads the instances from the server itself, so that it works while connections are
+// refused.
 type direct struct {
 	conformance.Admin
 	srv *devstack.Server
@@ -23,7 +25,8 @@ func (d direct) Instances(_ context.Context, s conformance.Service) ([]model.Ins
 }
 
 func TestConformance(t *testing.T) {
-	srv := devstack.RunT(t, devstack.WithPushDelay(devstack.DefaultPushDelay))
+	delay := soak.Pick(30*time.Millisecond, devstack.DefaultPushDelay)
+	srv := devstack.RunT(t, devstack.WithPushDelay(delay))
 	conformance.Run(t, conformance.Target{
 		Servers: []constant.ServerConfig{srv.ServerConfig()},
 		Admin:   direct{conformance.HTTPAdmin(srv.Addr()), srv},
@@ -33,10 +36,15 @@ func TestConformance(t *testing.T) {
 			during()
 		},
 		Restart: func(t testing.TB) {
-			if err := srv.Restart(time.Second); err != nil {
+			if err := srv.Restart(100 * time.Millisecond); err != nil {
 				t.Errorf("restart: %v", err)
 			}
 		},
-		SkipEjection: testing.Short(),
+		HTTP:      srv.Addr(),
+		PassTime:  srv.StepClock,
+		PushDelay: delay,
+		// TestSilentClientIsEjected in internal/nacoswire tests it without the wait of half a
+		// minute.
+		SkipEjection: !soak.On(),
 	})
 }

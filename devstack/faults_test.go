@@ -19,6 +19,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 const (
@@ -49,10 +50,11 @@ func namingClient(t testing.TB, srv *devstack.Server, labels map[string]string) 
 		t.Fatal(err)
 	}
 	t.Cleanup(c.CloseClient)
-	// The library repeats its registrations once after the first connect, in the background. Nothing tells when that is
-	// over, and it may bring back the value before the newest; a moment without registrations keeps it out of the tests.
+	// The client library repeats its registrations once after the first connect, in the background.
+	// There is no signal when this is done, and it may restore an older value. A short time without
+	// registrations keeps this effect out of the tests.
 	idle := 0
-	eventually(t, "a quiet moment", func() bool { idle++; return idle > 10 })
+	eventually.True(t, "a quiet moment", func() bool { idle++; return idle > 10 })
 	return c
 }
 
@@ -84,21 +86,7 @@ func mustRegister(t testing.TB, c naming_client.INamingClient, port uint64, weig
 	}
 }
 
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	deadline := time.After(time.Minute) // only hangs take that long
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("%s: not after a minute", what)
-		}
-	}
-}
-
-// weightOf returns the weight of the only instance, and 0 if there is not exactly one.
+// weightOf returns the weight of the only instance, or 0 if there is not exactly one.
 func weightOf(srv *devstack.Server) float64 {
 	if all := srv.Instances(group, service); len(all) == 1 {
 		return all[0].Weight
@@ -121,7 +109,7 @@ func TestRestartKeepsPortsAndConfigs(t *testing.T) {
 	if srv.Addr() != addr || srv.GRPCAddr() != grpcAddr {
 		t.Errorf("addresses: got %s and %s, want %s and %s", srv.Addr(), srv.GRPCAddr(), addr, grpcAddr)
 	}
-	eventually(t, "registered again", func() bool { return weightOf(srv) == 3 })
+	eventually.True(t, "registered again", func() bool { return weightOf(srv) == 3 })
 	if got, ok := srv.Config(group, "seed"); got != "content" || !ok {
 		t.Errorf("config: got %q, %v, want %q", got, ok, "content")
 	}
@@ -151,7 +139,7 @@ func TestRefuse(t *testing.T) {
 	}
 	unreachable("after a restart while refusing")
 	srv.Refuse(false)
-	eventually(t, "the newest value is registered", func() bool { return weightOf(srv) == 2 })
+	eventually.True(t, "the newest value is registered", func() bool { return weightOf(srv) == 2 })
 }
 
 func TestDropConnections(t *testing.T) {
@@ -160,7 +148,7 @@ func TestDropConnections(t *testing.T) {
 	mustRegister(t, c, 1, 1, true)
 	first := srv.Clients()[0].ID
 	srv.DropConnections()
-	eventually(t, "redo", func() bool { return weightOf(srv) == 1 })
+	eventually.True(t, "redo", func() bool { return weightOf(srv) == 1 })
 	if again := srv.Clients(); len(again) != 1 || again[0].ID == first {
 		t.Errorf("clients: got %+v, want one new connection, not %s", again, first)
 	}
@@ -197,14 +185,15 @@ func TestExcludeClient(t *testing.T) {
 		t.Errorf("instances: got %+v, want green's", srv.Instances(group, service))
 	}
 	srv.Readmit()
-	eventually(t, "blue is back", func() bool { return len(srv.Instances(group, service)) == 2 })
-	// By what they publish: nothing else tells them apart when they come back.
+	eventually.True(t, "blue is back", func() bool { return len(srv.Instances(group, service)) == 2 })
+	// The clients are identified by their published services, because nothing else distinguishes
+	// them when they reconnect.
 	if got := srv.DropClient(func(c devstack.Conn) bool { return c.Publishes("other") }); got != 0 {
 		t.Errorf("dropped %d clients of a service that nobody publishes", got)
 	}
 	srv.ExcludeClient(func(c devstack.Conn) bool { return c.Publishes(service) })
 	writes := len(srv.Writes())
-	eventually(t, "a refused redo", func() bool { return len(srv.Writes()) > writes })
+	eventually.True(t, "a refused redo", func() bool { return len(srv.Writes()) > writes })
 	if got := srv.Instances(group, service); len(got) != 0 {
 		t.Errorf("instances: got %+v, want none", got)
 	}
@@ -212,7 +201,7 @@ func TestExcludeClient(t *testing.T) {
 		t.Errorf("write of an excluded client: got %+v, want it not applied", last)
 	}
 	srv.Readmit()
-	eventually(t, "both are back", func() bool { return len(srv.Instances(group, service)) == 2 })
+	eventually.True(t, "both are back", func() bool { return len(srv.Instances(group, service)) == 2 })
 }
 
 func TestStall(t *testing.T) {
@@ -222,7 +211,7 @@ func TestStall(t *testing.T) {
 	srv.Stall("InstanceRequest", time.Hour)
 	done := make(chan error, 1)
 	go func() { done <- register(c, 1, 2, true) }()
-	eventually(t, "the stalled request takes effect", func() bool { return weightOf(srv) == 2 })
+	eventually.True(t, "the stalled request takes effect", func() bool { return weightOf(srv) == 2 })
 	select {
 	case err := <-done:
 		t.Fatalf("the stalled request was answered: %v", err)
@@ -253,7 +242,7 @@ func TestFailNext(t *testing.T) {
 		t.Errorf("content: got %q, want %q: failed requests are not applied", got, "one")
 	}
 	srv.FailNext("", 1)
-	eventually(t, "publish", func() bool { return publish("three") == nil })
+	eventually.True(t, "publish", func() bool { return publish("three") == nil })
 }
 
 func TestControl(t *testing.T) {
@@ -312,11 +301,11 @@ func TestLosePushes(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustRegister(t, writer, 1, 1, true)
-	eventually(t, "push", func() bool { return seen.Load() == 1 })
+	eventually.True(t, "push", func() bool { return seen.Load() == 1 })
 	srv.LosePushes(1)
 	mustRegister(t, writer, 1, 2, true)
-	// The lost push is not repeated; the next change shows that the wait was long enough.
-	eventually(t, "the loss", func() bool { mustRegister(t, writer, 1, 3, true); return seen.Load() != 1 })
+	// The lost push is not repeated. The next change shows that the wait was long enough.
+	eventually.True(t, "the loss", func() bool { mustRegister(t, writer, 1, 3, true); return seen.Load() != 1 })
 	if got := seen.Load(); got != 3 {
 		t.Errorf("weight after a lost push: got %d, want 3", got)
 	}
@@ -324,12 +313,12 @@ func TestLosePushes(t *testing.T) {
 	mustRegister(t, writer, 1, 4, true)
 	mustRegister(t, writer, 1, 5, true)
 	srv.DropConnections()
-	eventually(t, "redo tells without a push", func() bool { return seen.Load() == 5 || weightOf(srv) == 5 })
+	eventually.True(t, "redo tells without a push", func() bool { return seen.Load() == 5 || weightOf(srv) == 5 })
 	srv.LosePushes(0)
-	// The client may store the answer to a subscription that it repeats over a push
-	// which came meanwhile; the next change shows that pushes come again.
+	// The client repeats its subscription and may store the answer over a push that arrived in the
+	// meantime. The next change shows that pushes arrive again.
 	weight := 6.0
-	eventually(t, "push", func() bool {
+	eventually.True(t, "push", func() bool {
 		mustRegister(t, writer, 1, weight, true)
 		weight = 13 - weight
 		return seen.Load() >= 6
@@ -354,7 +343,7 @@ func TestJournals(t *testing.T) {
 			t.Errorf("write: got %+v", w)
 		}
 	}
-	if len(kinds) < 5 { // the client may repeat the first one: its redo runs after the first connect too
+	if len(kinds) < 5 { // the client may send the first one twice, because its redo also runs after the first connect
 		t.Errorf("writes: got %q, want all five, also the identical one", kinds)
 	}
 	want := []string{"register false 1", "register true 2", "register false 2", "deregister false 0"}

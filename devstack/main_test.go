@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack/conformance"
-	"github.com/bluegreen-go/bluegreen/internal/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
 func TestMain(m *testing.M) {

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// DefaultPushDelay is how long Nacos collects changes of one service before it pushes them.
+// DefaultPushDelay is the time for which Nacos collects the changes of a service before it pushes
+// them.
 const DefaultPushDelay = 500 * time.Millisecond
 
 // Option configures [Start] and [RunT].
@@ -36,19 +37,20 @@ func newConfig(opts []Option) config {
 	return c
 }
 
-// WithAddr sets the HTTP address, such as 127.0.0.1:8848; the gRPC port is 1000 above. Only loopback is accepted. The
-// default is any free pair of ports.
+// WithAddr sets the HTTP address, such as 127.0.0.1:8848. The gRPC port is higher by 1000. Only
+// loopback addresses are accepted. By default, the server uses any free pair of ports.
 func WithAddr(addr string) Option {
 	return optionFunc(func(c config) config { c.addr = addr; return c })
 }
 
-// WithPushDelay sets how long changes of one service are collected before they are pushed. The default is
-// [DefaultPushDelay] with Start and zero with RunT: zero pushes at once.
+// WithPushDelay sets the time for which changes of a service are collected before they are pushed.
+// Zero pushes them at once. The default is [DefaultPushDelay] with Start and zero with RunT.
 func WithPushDelay(d time.Duration) Option {
 	return optionFunc(func(c config) config { c.pushDelay = d; return c })
 }
 
-// WithLogger sets where the server reports what goes wrong. The default is [slog.Default]; nil keeps it.
+// WithLogger sets the logger for errors of the server. The default is [slog.Default], which also
+// applies if l is nil.
 func WithLogger(l *slog.Logger) Option {
 	return optionFunc(func(c config) config {
 		if l != nil {
@@ -66,8 +68,9 @@ func WithConfig(group, dataID, content string) Option {
 	})
 }
 
-// WithUnknownRequests sets a function that is told of every request that is not implemented, beside the log. It may be
-// called concurrently. RunT fails the test instead; give it a function that does nothing to allow such requests.
+// WithUnknownRequests sets a function that is called for every request that the server does not
+// implement. The server also logs these requests. The function may be called concurrently. By
+// default, RunT fails the test on such requests; pass a function that does nothing to allow them.
 func WithUnknownRequests(fn func(what string)) Option {
 	return optionFunc(func(c config) config { c.unknown = fn; return c })
 }

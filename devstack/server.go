@@ -10,17 +10,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/internal/nacoswire"
 )
 
-// ErrClosed is returned by operations on a server that has been closed.
+// ErrClosed is returned by operations on a closed server.
 var ErrClosed = nacoswire.ErrClosed
 
-// Server is a running devstack. The embedded [Space] is the public namespace. All methods may be called concurrently.
+// Server is a running devstack server. The embedded [Space] is the public namespace. All methods
+// may be called concurrently.
 type Server struct {
 	*Space
 
 	nacos *nacoswire.Server
 }
 
-// Start starts a server on loopback. End it with Close.
+// Start starts a server on loopback. Call Close after use.
 func Start(opts ...Option) (*Server, error) {
 	c := newConfig(opts)
 	nacos, err := nacoswire.Start(nacoswire.Options{
@@ -39,8 +40,8 @@ func Start(opts ...Option) (*Server, error) {
 	return s, nil
 }
 
-// RunT starts a server that is closed when the test ends. It pushes without delay unless told otherwise, and fails the
-// test on any request that the server does not implement.
+// RunT starts a server for a test and closes it when the test ends. By default it pushes changes
+// without delay and fails the test on every request that the server does not implement.
 func RunT(t testing.TB, opts ...Option) *Server {
 	t.Helper()
 	all := append([]Option{
@@ -62,38 +63,41 @@ func RunT(t testing.TB, opts ...Option) *Server {
 // Addr returns the HTTP address as host:port.
 func (s *Server) Addr() string { return s.nacos.Addr() }
 
-// GRPCAddr returns the gRPC address as host:port; its port is that of Addr plus 1000.
+// GRPCAddr returns the gRPC address as host:port. Its port is the port of Addr plus 1000.
 func (s *Server) GRPCAddr() string { return s.nacos.GRPCAddr() }
 
-// ServerConfig returns the address in the form that nacos-sdk-go takes.
+// ServerConfig returns the server's address in the format of nacos-sdk-go.
 func (s *Server) ServerConfig() constant.ServerConfig {
 	host, port := s.nacos.HostPort()
 	return constant.ServerConfig{IpAddr: host, Port: port, Scheme: "http", ContextPath: "/nacos"}
 }
 
-// Close cuts all clients, ends every goroutine of the server and waits for them. It may be called more than once. A
-// function given to Control must have returned before Close can.
+// Close closes all connections, and waits until all goroutines of the server have ended. It may be
+// called more than once. A running function of Control blocks Close until it returns.
 func (s *Server) Close() error { return s.nacos.Close() }
 
-// Restart is a crash: all clients are cut, the server is away for the given time and comes back on the same ports, and
-// then Restart returns. Instances that clients had registered are gone; configs and console edits are kept. The error is
-// ErrClosed if the server is closed.
+// Restart simulates a crash. It closes all connections, keeps the server down for the given time,
+// starts it on the same ports and returns. Instances that clients have registered are lost; configs
+// and console edits are kept. Restart returns ErrClosed if the server is closed.
 func (s *Server) Restart(down time.Duration) error { return s.nacos.Restart(down) }
 
-// Refuse cuts all clients and turns every connection away, until it is called with false. Configs are kept.
+// Refuse closes all connections and refuses new ones while on is true. Configs are kept.
 func (s *Server) Refuse(on bool) { s.nacos.Refuse(on) }
 
-// DropConnections cuts all clients, which may come back at once.
+// DropConnections closes all connections. Clients may reconnect at once.
 func (s *Server) DropConnections() { s.nacos.DropConnections() }
 
-// DropClient cuts the connections that match and returns how many there were. They may come back at once.
+// DropClient closes the connections for which match returns true, and returns their number. Their
+// clients may reconnect at once.
 func (s *Server) DropClient(match func(Conn) bool) int {
 	return s.nacos.DropClient(func(c nacoswire.Conn) bool { return match(newConn(c)) })
 }
 
-// ExcludeClient cuts the connections that match, as DropClient does, and keeps them out until Readmit: each new
-// connection is judged when its labels have arrived and again before each write, with the service about to be written
-// among Conn.Published. An excluded client finds its connection cut; its write is not applied.
+// ExcludeClient closes the connections for which match returns true, as DropClient does, and
+// refuses matching ones until Readmit is called. The server calls match for each new connection
+// when its labels have arrived, and again before each write; Conn.Published then includes the
+// service to be written. If an excluded client writes, the write is not applied and the connection
+// is closed.
 func (s *Server) ExcludeClient(match func(Conn) bool) int {
 	return s.nacos.ExcludeClient(func(c nacoswire.Conn) bool { return match(newConn(c)) })
 }
@@ -101,20 +105,23 @@ func (s *Server) ExcludeClient(match func(Conn) bool) int {
 // Readmit ends all exclusions.
 func (s *Server) Readmit() { s.nacos.Readmit() }
 
-// Stall delays the answers to the given type of request ("InstanceRequest", "ConfigQueryRequest" …; empty: all types)
-// while the requests themselves take effect at once. Zero ends it, also for answers that are waiting.
+// Stall delays the answers to requests of the given type ("InstanceRequest", "ConfigQueryRequest"
+// …; empty: all types). The requests themselves take effect at once. Zero ends the delay, also for
+// answers that are already waiting.
 func (s *Server) Stall(requestType string, d time.Duration) { s.nacos.Stall(requestType, d) }
 
-// FailNext answers the next n requests of a type (empty: any) with a server error and does not apply them. A client
-// that repeats a failed request, as nacos-sdk-go does twice, uses up one for each try. For "ServerCheckRequest" the
-// answer is that the server is still starting.
+// FailNext answers the next n requests of a type (empty: any type) with a server error and does not
+// apply them. Each retry of a client counts as a request; nacos-sdk-go retries a failed request
+// twice. For "ServerCheckRequest", the answer means that the server is still starting.
 func (s *Server) FailNext(requestType string, n int) { s.nacos.FailNext(requestType, n) }
 
-// LosePushes drops the next n naming and config pushes. A negative n drops all until LosePushes(0).
+// LosePushes drops the next n naming and config pushes. A negative n drops all pushes until
+// LosePushes(0) is called.
 func (s *Server) LosePushes(n int) { s.nacos.LosePushes(n) }
 
-// HoldPushes keeps back the pushes to the connections that match: their lists of instances stay old. It ends when it is
-// called again; then what was kept back is sent in its newest state. A nil function keeps back nothing.
+// HoldPushes holds back the pushes to the connections for which match returns true, so that their
+// lists of instances become outdated. The next call of HoldPushes ends this, and the server then
+// sends the newest state to these connections. If match is nil, no pushes are held back.
 func (s *Server) HoldPushes(match func(Conn) bool) {
 	if match == nil {
 		s.nacos.HoldPushes(nil)
@@ -123,10 +130,17 @@ func (s *Server) HoldPushes(match func(Conn) bool) {
 	s.nacos.HoldPushes(func(c nacoswire.Conn) bool { return match(newConn(c)) })
 }
 
-// Control sets a function that sees each request of a type (empty: of any type without its own) before the server does;
-// nil removes it. If it returns an error the client is answered with it, if it reports handled the client is told
-// success and nothing is done, else the request goes on. It may block, which blocks that request alone, and it may be
-// called concurrently.
+// ErrForbidden is an error for functions of [Server.Control]. The server then refuses the request
+// as Nacos does for a user without permission: with code 403 and an answer without any content.
+var ErrForbidden = nacoswire.ErrForbidden
+
+// Control sets a function that the server calls before it handles a request of the given type. An
+// empty type applies to all types without their own function. A nil function removes the current
+// one.
+//
+// If fn returns an error, the client receives this error. If it returns handled as true, the client
+// receives a success and the request has no effect. Otherwise the server handles the request. fn
+// may block, which delays only that request, and it may be called concurrently.
 func (s *Server) Control(requestType string, fn func(Request) (handled bool, err error)) {
 	if fn == nil {
 		s.nacos.Control(requestType, nil)
@@ -137,17 +151,18 @@ func (s *Server) Control(requestType string, fn func(Request) (handled bool, err
 	})
 }
 
-// StepClock moves the server's clock, back if d is negative. Reference times of services grow all the same.
+// StepClock moves the server's clock forward, or back if d is negative. The reference times of
+// services increase in both cases.
 func (s *Server) StepClock(d time.Duration) { s.nacos.StepClock(d) }
 
-// Clients describes the gRPC connections that have completed their setup.
+// Clients returns the gRPC connections that have completed their setup.
 func (s *Server) Clients() []Conn { return convert(s.nacos.Clients(), newConn) }
 
-// Writes returns every naming write received so far, in all namespaces, in the order of arrival. Of a very long run only
-// the newest are kept, at least 25 000.
+// Writes returns all received naming writes of all namespaces in the order of arrival. In a very
+// long run only the newest ones are kept, at least 25 000.
 func (s *Server) Writes() []Write { return convert(s.nacos.Writes(), newWrite) }
 
-// Namespace returns the view of another namespace; empty means the public one.
+// Namespace returns the view of another namespace. An empty ID stands for the public one.
 func (s *Server) Namespace(id string) *Space {
 	if id == "" {
 		id = nacoswire.PublicNamespace

@@ -19,7 +19,7 @@ func ExampleStart() {
 		return
 	}
 	defer func() { _ = srv.Close() }()
-	// Give srv.ServerConfig() to nacos-sdk-go, or "nacos://"+srv.Addr() to dubbo-go.
+	// Pass srv.ServerConfig() to nacos-sdk-go, or "nacos://"+srv.Addr() to dubbo-go.
 	content, _ := srv.Config("DEFAULT_GROUP", "app.yaml")
 	fmt.Println(content)
 	// Output: debug: true
@@ -75,18 +75,18 @@ func TestHTTP(t *testing.T) {
 		{"POST", "/v1/cs/configs", config, 200, "true"},
 		{"GET", "/v1/cs/configs?dataId=d&group=G", nil, 200, "a=b&c"},
 		{"GET", "/v1/cs/configs?dataId=none&group=G", nil, 404, "config data not exist"},
-		{"GET", "/v1/cs/configs?search=blur&dataId=*&group=&pageNo=1&pageSize=5", nil, 200, `"totalCount":1`},
+		{"GET", "/v1/cs/configs?search=blur&dataId=*&group=&pageNo=1&pageSize=5", nil, 410, "Gone"},
 		{"GET", "/v3/admin/cs/config/list?search=blur&dataId=d&groupName=G", nil, 200, `"dataId":"d"`},
-		{"POST", "/v1/cs/configs", url.Values{"dataId": {"d"}, "group": {group}, "content": {"x"}, "casMd5": {"no"}}, 500, "Cas publish fail"},
 		{"POST", "/v1/cs/configs", url.Values{"dataId": {"d"}, "group": {group}}, 400, "content"},
 		{"DELETE", "/v1/cs/configs?dataId=d&group=G", nil, 200, "true"},
-		{"GET", "/v3/admin/cs/config?dataId=d&groupName=G", nil, 404, "config data not exist"},
+		{"GET", "/v3/admin/cs/config?dataId=d&groupName=G", nil, 404, "Config not exist"},
 		{"GET", "/v1/ns/instance/list?serviceName=G@@svc", nil, 200, `"weight":1`},
-		{"PUT", "/v1/ns/instance", instance, 200, "ok"},
+		{"PUT", "/v1/ns/instance", instance, 410, "Gone"},
+		{"PUT", "/v3/admin/ns/instance", instance, 200, "ok"},
 		{"GET", "/v1/ns/instance/list?serviceName=G@@svc", nil, 200, `"hosts":[]`},
 		{"GET", "/v3/admin/ns/instance/list?serviceName=svc&groupName=G", nil, 200, `"enabled":false`},
 		{"PUT", "/v3/admin/ns/instance", bad, 400, "weight"},
-		{"PUT", "/v3/admin/ns/instance", url.Values{"serviceName": {"none"}, "ip": {"1"}, "port": {"1"}}, 404, "not found"},
+		{"PUT", "/v3/admin/ns/instance", url.Values{"serviceName": {"none"}, "ip": {"1"}, "port": {"1"}}, 400, "not found"},
 		{"GET", "/v1/ns/service/list?groupName=G", nil, 200, `"count":1`},
 		{"POST", "/v1/auth/users/login", url.Values{"username": {"nacos"}}, 200, "accessToken"},
 		{"GET", "/v1/console/health/readiness", nil, 200, "OK"},

@@ -8,37 +8,41 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/internal/nacoswire"
 )
 
-// Overlay is a console edit of an instance. As at the console all fields are set at once: a nil field takes the value
-// in force at that moment, and what the owner registers for Weight and Enabled is not looked at any more. Metadata keys
-// are added to those of earlier edits; keys that no edit names stay the owner's.
+// Overlay is a console edit of an instance. As in the console, all fields are set at once: a nil
+// field takes the current value, and later values of the owner for Weight and Enabled are ignored.
+// Metadata keys are added to those of earlier edits. Keys that no edit contains keep the owner's
+// values.
 type Overlay struct {
 	Weight   *float64
 	Enabled  *bool
 	Metadata map[string]string
 }
 
-// ServiceKey names a service.
+// ServiceKey identifies a service.
 type ServiceKey struct {
 	Namespace, Group, Name string
 }
 
-// Conn describes a client's gRPC connection. A naming client has one, a config client at least one.
+// Conn describes the gRPC connection of a client. A naming client has one connection, a config
+// client at least one.
 type Conn struct {
-	// ID is the connection id.
+	// ID is the connection ID.
 	ID string
-	// RemoteAddr is the client's end of the connection.
+	// RemoteAddr is the client's address.
 	RemoteAddr string
-	// App is the application name; Go naming clients send none.
+	// App is the application name. Go naming clients do not send one.
 	App string
-	// Version and Namespace are what the client says of itself.
+	// Version and Namespace are reported by the client.
 	Version, Namespace string
-	// Labels are what the client sent with its setup, such as "module": "naming" and its own AppConnLabels.
+	// Labels are the labels of the client's setup request, such as "module": "naming" and its
+	// AppConnLabels.
 	Labels map[string]string
-	// Published and Subscribed list the services that the connection provides and watches.
+	// Published and Subscribed contain the services that the connection has registered and watches.
 	Published, Subscribed []ServiceKey
 }
 
-// Publishes reports whether the connection provides a service of that name in any group and namespace.
+// Publishes reports whether the connection has registered a service with the given name in any
+// group and namespace.
 func (c Conn) Publishes(service string) bool {
 	for _, k := range c.Published {
 		if k.Name == service {
@@ -48,51 +52,52 @@ func (c Conn) Publishes(service string) bool {
 	return false
 }
 
-// Request is a request as a control function sees it.
+// Request is a request that is passed to a function of [Server.Control].
 type Request struct {
 	// Type is the protocol's name of the request, such as "InstanceRequest".
 	Type string
-	// Conn is the connection that the request came on.
+	// Conn is the connection on which the request arrived.
 	Conn Conn
-	// Body is the request's JSON. It must not be changed.
+	// Body is the JSON of the request. It must not be changed.
 	Body []byte
 }
 
 // The values of Write.Type.
 const (
 	WriteRegister   = nacoswire.WriteRegister   // registration or update of one instance
-	WriteDeregister = nacoswire.WriteDeregister // the connection's publication was withdrawn
-	WriteBatch      = nacoswire.WriteBatch      // registration of a whole set
+	WriteDeregister = nacoswire.WriteDeregister // deregistration
+	WriteBatch      = nacoswire.WriteBatch      // registration of a complete set of instances
 )
 
-// Write is one naming write that the server has received.
+// Write is a naming write that the server has received.
 type Write struct {
-	// Time is when it arrived.
+	// Time is the time of arrival.
 	Time time.Time
 	// Type is one of the constants above.
 	Type string
-	// Namespace, Group and Service name what was written.
+	// Namespace, Group and Service identify the service.
 	Namespace, Group, Service string
-	// IP, Port, Enabled and Weight are those of the first instance, for the common case of one.
+	// IP, Port, Enabled and Weight are the values of the first instance, because most writes have
+	// only one.
 	IP      string
 	Port    uint64
 	Enabled bool
 	Weight  float64
-	// Instances are all instances as the client sent them.
+	// Instances contains all instances as the client sent them.
 	Instances []model.Instance
-	// Conn is the id of the connection, App its application name.
+	// Conn is the ID of the connection, App its application name.
 	Conn, App string
-	// Applied is false if a fault, an exclusion or an error kept the write from taking effect.
+	// Applied is false if a fault, an exclusion or an error prevented the write from taking effect.
 	Applied bool
 }
 
-// Visibility is what watchers of a service may see from a moment on.
+// Visibility is a list of instances that watchers of a service could see, from a point in time on.
 type Visibility struct {
-	// Time is when the list came to be; pushes follow after the push delay.
+	// Time is the time at which the list changed. The push follows after the push delay.
 	Time time.Time
-	// Namespace, Group and Service name the service.
+	// Namespace, Group and Service identify the service.
 	Namespace, Group, Service string
-	// Instances are the enabled instances.
+	// Instances contains the enabled instances.
 	Instances []model.Instance
 }
 

@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -17,10 +18,9 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/logger"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
-)
 
-// patience is how long anything may take. Whatever takes longer is broken, not slow.
-const patience = 20 * time.Second
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+)
 
 // suite is one run against one target.
 type suite struct {
@@ -31,7 +31,7 @@ type suite struct {
 // name returns a name that no other test and no other run uses.
 func (s *suite) name(what string) string { return what + "-" + s.run + "-" + fmt.Sprint(rand.Uint32()) }
 
-// quiet keeps the client library's log, of which there is one per process, away from files and from the test's output.
+// quiet discards the logs of the client library, which has one logger for each process.
 type quiet struct{}
 
 func (quiet) Info(...any)           {}
@@ -44,8 +44,9 @@ func (quiet) Errorf(string, ...any) {}
 func (quiet) Debugf(string, ...any) {}
 func (quiet) Close() error          { return nil }
 
-// SilenceClients makes nacos-sdk-go log nothing in this process. The library has one logger per process, which it
-// creates with the first client and which writes files, so call it before that. Run does it, too.
+// SilenceClients disables the logs of nacos-sdk-go in this process. The library creates its only
+// logger, which writes files, with the first client. So call SilenceClients before that. Run calls
+// it too.
 func SilenceClients() { silence() }
 
 var silence = sync.OnceFunc(func() { logger.SetLogger(quiet{}) })
@@ -53,7 +54,8 @@ var silence = sync.OnceFunc(func() { logger.SetLogger(quiet{}) })
 func (s *suite) param(t testing.TB, namespace string) vo.NacosClientParam {
 	t.Helper()
 	silence()
-	// Not t.TempDir: the library still writes while its client is being closed, and that must not fail the test.
+	// This does not use t.TempDir, because the library still writes files while its client is being
+	// closed. With t.TempDir this would fail the test.
 	dir, err := os.MkdirTemp("", "nacos-conformance-")
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +77,7 @@ func (s *suite) namingClient(t testing.TB, namespace string) naming_client.INami
 		t.Fatalf("new naming client: %v", err)
 	}
 	t.Cleanup(func() { closeSoon(c.CloseClient) })
-	return c
+	return connected{c}
 }
 
 func (s *suite) configClient(t testing.TB, namespace string) config_client.IConfigClient {
@@ -88,7 +90,8 @@ func (s *suite) configClient(t testing.TB, namespace string) config_client.IConf
 	return c
 }
 
-// closeSoon closes a client, but does not wait for ever: the library's close can hang when the server is away.
+// closeSoon closes a client, but waits for at most 5 s, because the library can block if the server
+// is unreachable.
 func closeSoon(closeClient func()) {
 	done := make(chan struct{})
 	go func() {
@@ -101,26 +104,19 @@ func closeSoon(closeClient func()) {
 	}
 }
 
-// eventually polls until ok returns "", which means that all is well; else it fails with what ok said last.
-func eventually(t testing.TB, what string, ok func() string) {
+// eventuallyNone blocks until ok returns "", which means success. Otherwise it fails the test with
+// the last result of ok.
+func eventuallyNone(t testing.TB, what string, ok func() string) {
 	t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	deadline := time.After(patience)
-	for {
-		said := ok()
-		if said == "" {
-			return
+	eventually.NoError(t, what, func() error {
+		if problem := ok(); problem != "" {
+			return errors.New(problem)
 		}
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("%s: not after %v: %s", what, patience, said)
-		}
-	}
+		return nil
+	})
 }
 
-// watch is a subscription that remembers all that it was told.
+// watch is a subscription that records all received lists.
 type watch struct {
 	mu    sync.Mutex
 	lists [][]model.Instance
@@ -162,10 +158,10 @@ func (w *watch) last() []model.Instance {
 	return all[len(all)-1]
 }
 
-// waitFor waits until the newest list consists of exactly the given records.
+// waitFor waits until the newest list contains exactly the given records.
 func (w *watch) waitFor(t testing.TB, what string, want ...record) {
 	t.Helper()
-	eventually(t, what, func() string {
+	eventuallyNone(t, what, func() string {
 		all := w.all()
 		if len(all) == 0 && len(want) > 0 {
 			return "nothing was pushed"
@@ -174,12 +170,12 @@ func (w *watch) waitFor(t testing.TB, what string, want ...record) {
 	})
 }
 
-// record is what the suite compares of an instance.
+// record contains the compared values of an instance.
 type record struct {
 	addr     string // ip:port
 	weight   float64
 	disabled bool
-	meta     string // sorted, k=v joined by commas
+	meta     string // sorted pairs key=value, separated by commas
 }
 
 func recordOf(in model.Instance) record {
@@ -191,7 +187,7 @@ func recordOf(in model.Instance) record {
 	return record{addr: fmt.Sprintf("%s:%d", in.Ip, in.Port), weight: in.Weight, disabled: !in.Enable, meta: strings.Join(pairs, ",")}
 }
 
-// diff compares sets; "" means equal.
+// diff compares two sets. It returns "" if they are equal.
 func diff(got []model.Instance, want []record) string {
 	var have []record
 	for _, in := range got {

@@ -28,14 +28,15 @@ func publish(t testing.TB, c config_client.IConfigClient, group, dataID, content
 	}
 }
 
-// waitConfig waits until a query returns the content; a Nacos may take a moment to serve what was just published.
+// waitConfig waits until a query returns the content. A Nacos server may return a new content with
+// a short delay.
 func waitConfig(t testing.TB, c config_client.IConfigClient, group, dataID, want string) {
 	t.Helper()
-	eventually(t, "content of "+dataID, func() string {
+	eventuallyNone(t, "content of "+dataID, func() string {
 		got, err := c.GetConfig(vo.ConfigParam{DataId: dataID, Group: group})
 		switch {
 		case err != nil:
-			return err.Error() // the library allows five queries of one key in a second
+			return err.Error() // the library allows five queries of one key per second
 		case got != want:
 			return "got " + quote(got) + ", want " + quote(want)
 		}
@@ -66,7 +67,7 @@ func (s *suite) configMissing(t *testing.T) {
 	}
 }
 
-// heard collects what a listener is told.
+// heard records the contents that a listener receives.
 type heard struct {
 	mu  sync.Mutex
 	all []string
@@ -82,26 +83,26 @@ func (h *heard) listen(t testing.TB, c config_client.IConfigClient, group, dataI
 	if err != nil {
 		t.Fatalf("listen: %v", err)
 	}
-	// The query after it makes the library's first round come at once.
+	// The query makes the library start its first round at once.
 	if _, err := c.GetConfig(vo.ConfigParam{DataId: dataID, Group: group}); err != nil {
 		t.Fatalf("get: %v", err)
 	}
 }
 
-// nudgeAfter is when a publish that nobody heard of is followed by others:
-// nacos-sdk-go forgets a push that arrives while it compares its documents with
-// the server, and looks again only after five minutes.
+// nudgeAfter is the time after which a publish that did not reach the listener is followed by
+// another one. This is necessary because nacos-sdk-go ignores a push that arrives while it compares
+// its configs with the server, and checks again only after five minutes.
 const nudgeAfter = 4 * time.Second
 
-// nudge ends the content that comes between.
+// nudge is the suffix of the additional contents in between.
 const nudge = " (again)"
 
-// waitFor waits until the newest content that was heard is want, which writer has
-// published; "" is a deletion.
+// waitFor waits until the listener has received want as the newest content. The test has published
+// want with writer. "" stands for a deletion.
 func (h *heard) waitFor(t testing.TB, writer config_client.IConfigClient, dataID, want string) {
 	t.Helper()
 	next := time.Now().Add(nudgeAfter)
-	eventually(t, "listener", func() string {
+	eventuallyNone(t, "listener", func() string {
 		if time.Now().After(next) {
 			next = time.Now().Add(nudgeAfter)
 			publish(t, writer, configGroup, dataID, want+nudge)

@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	nacosgrpc "github.com/nacos-group/nacos-sdk-go/v2/api/grpc"
+	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc/rpc_request"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"google.golang.org/grpc"
@@ -41,6 +43,34 @@ func (s *suite) consoleEdit(t *testing.T) {
 	s.waitAdmin(t, svc, shown.record())
 }
 
+// clusters tests that clients see the instances of all clusters, while the console lists only
+// DEFAULT unless the request names another cluster.
+func (s *suite) clusters(t *testing.T) {
+	console, ok := s.Admin.(interface {
+		Clusters(ctx context.Context, service Service) ([]string, error)
+	})
+	if !ok {
+		t.Skip("the target's console does not list clusters")
+	}
+	svc := s.service("clusters")
+	if got, err := console.Clusters(t.Context(), svc); err != nil || len(got) > 0 {
+		t.Errorf("clusters of a service that does not exist: %q, %v, want none", got, err)
+	}
+	a := instance{ip: "10.0.0.1", port: 20000, weight: 1}
+	b := instance{ip: "10.0.0.2", port: 20000, weight: 1, cluster: "east"}
+	register(t, s.namingClient(t, ""), svc, a)
+	register(t, s.namingClient(t, ""), svc, b)
+	s.waitQuery(t, svc, a.record(), b.record())
+	eventuallyNone(t, "clusters of "+svc.Name, func() string {
+		got, err := console.Clusters(context.Background(), svc)
+		if err != nil || !slices.Equal(got, []string{"DEFAULT", "east"}) {
+			return fmt.Sprintf("%q, %v", got, err)
+		}
+		return ""
+	})
+	s.waitAdmin(t, svc, a.record())
+}
+
 func (s *suite) consoleOutlives(t *testing.T) {
 	svc, owner := s.service("outlives"), s.namingClient(t, "")
 	w := s.watch(t, s.namingClient(t, ""), svc)
@@ -57,7 +87,55 @@ func (s *suite) consoleOutlives(t *testing.T) {
 	w.waitFor(t, "the edit is remembered", shown.record())
 }
 
-// consoleEjects: an instance taken out at the console stays out, whatever its owner says.
+// consoleBatch tests how long console edits are kept. The edit of an individually registered
+// instance expires some time after its deregistration. The edit of an instance that was registered
+// in a batch remains until an instance with the same address was registered individually and is
+// gone.
+func (s *suite) consoleBatch(t *testing.T) {
+	svc, alone, together, other := s.service("edited-batch"), s.namingClient(t, ""), s.namingClient(t, ""), s.namingClient(t, "")
+	a := instance{ip: "10.0.0.1", port: 1, weight: 1}
+	b := instance{ip: "10.0.0.1", port: 2, weight: 1}
+	c := instance{ip: "10.0.0.2", port: 1, weight: 1}
+	batch(t, together, svc, a, b)
+	register(t, alone, svc, c)
+	s.waitAdmin(t, svc, a.record(), b.record(), c.record())
+	for _, i := range []instance{a, c} {
+		s.edit(t, svc, Edit{IP: i.ip, Port: i.port, Weight: 42, Enabled: true})
+	}
+	edited := func(i instance) instance { i.weight = 42; return i }
+	s.waitAdmin(t, svc, edited(a).record(), b.record(), edited(c).record())
+	deregister(t, together, svc, a)
+	deregister(t, alone, svc, c)
+	s.waitForgotten(t, other, svc, []instance{a, c}, edited(a).record(), c.record())
+	register(t, alone, svc, a)
+	deregister(t, alone, svc, a)
+	s.waitForgotten(t, other, svc, []instance{a, c}, a.record(), c.record())
+}
+
+// waitForgotten registers the instances as a batch until the console shows the wanted records. The
+// repeated registration is necessary because the server updates a list only when a client
+// registers.
+func (s *suite) waitForgotten(t *testing.T, owner naming_client.INamingClient, svc Service, all []instance, want ...record) {
+	t.Helper()
+	eventuallyNone(t, "edits of "+svc.Name+" are forgotten", func() string {
+		if s.PassTime != nil {
+			s.PassTime(time.Minute + time.Second)
+		}
+		batch(t, owner, svc, all...)
+		got, err := s.Admin.Instances(context.Background(), svc)
+		if err != nil {
+			return err.Error()
+		}
+		problem := diff(got, want)
+		if problem != "" {
+			time.Sleep(s.PushDelay) // between two checks
+		}
+		return problem
+	})
+}
+
+// consoleEjects tests that an instance which was disabled in the console remains disabled when its
+// owner registers it again.
 func (s *suite) consoleEjects(t *testing.T) {
 	svc, owner, other := s.service("ejects"), s.namingClient(t, ""), s.namingClient(t, "")
 	w := s.watch(t, s.namingClient(t, ""), svc)
@@ -78,7 +156,8 @@ func (s *suite) consoleEjects(t *testing.T) {
 	w.waitFor(t, "back", a.record(), b.record())
 }
 
-// silentClient: a client whose connection stands but which says nothing any more is removed, with what it registered.
+// silentClient tests that a client which no longer sends anything is removed together with its
+// registrations, although its connection is open.
 func (s *suite) silentClient(t *testing.T) {
 	if s.SkipEjection {
 		t.Skip("the target asked to leave out this test, which takes half a minute")
@@ -88,17 +167,7 @@ func (s *suite) silentClient(t *testing.T) {
 	in := instance{ip: "10.0.0.1", port: 20000, weight: 1}
 	s.registerAndFallSilent(t, svc, in)
 	w.waitFor(t, "registered", in.record())
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	for diff(w.last(), nil) != "" {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("the silent client's instance is still listed after a minute: %+v", w.last())
-		}
-	}
+	w.waitFor(t, "the silent client's instance is gone")
 }
 
 func (s *suite) registerAndFallSilent(t testing.TB, svc Service, i instance) {
@@ -135,7 +204,7 @@ func (s *suite) registerAndFallSilent(t testing.TB, svc Service, i instance) {
 	req := rpc_request.NewInstanceRequest(namespace, svc.Name, svc.Group, "registerInstance", model.Instance{
 		Ip: i.ip, Port: i.port, Weight: i.weight, Enable: true, Healthy: true, Ephemeral: true,
 	})
-	eventually(t, "raw registration", func() string { // the setup is not acknowledged
+	eventuallyNone(t, "raw registration", func() string { // the server does not acknowledge the setup
 		resp, err := unary.Request(ctx, message(t, "InstanceRequest", req))
 		if err != nil {
 			return err.Error()

@@ -1,7 +1,7 @@
-// Package conformance is the suite that a Nacos has to pass, be it real or the one of package devstack. It talks to the
-// server through the unmodified nacos-sdk-go and, for the console's part, through the administration API, and pins what
-// this module relies on. It is patient with time and strict with meaning: a difference between two servers is a failed
-// test.
+// Package conformance contains a test suite for Nacos servers: the one of package devstack and real
+// ones. It covers the behaviour on which this module relies. The suite uses the unmodified
+// nacos-sdk-go, and the admin API for edits of the console. It tolerates different delays, but
+// every other difference between two servers is a failure.
 //
-// The service names and data ids are new in each run, so the suite may run again and again on the same server.
+// Each run uses new service names and data IDs, so the suite can run repeatedly on the same server.
 package conformance

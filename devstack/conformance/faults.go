@@ -33,7 +33,8 @@ func (s *suite) redo(t *testing.T) {
 	w.waitFor(t, "both ends work again", in.record())
 }
 
-// redoDisabled: the disabled instance comes back disabled, and is never seen in between.
+// redoDisabled tests that a disabled instance is registered as disabled after a reconnect and is
+// never visible in between.
 func (s *suite) redoDisabled(t *testing.T) {
 	s.needCut(t)
 	svc, owner, other := s.service("redo-disabled"), s.namingClient(t, ""), s.namingClient(t, "")
@@ -59,7 +60,8 @@ func (s *suite) redoDisabled(t *testing.T) {
 	}
 }
 
-// updateWhileCut: an update that fails for want of a connection is what is registered when it is back.
+// updateWhileCut tests that the values of an update that failed without a connection are registered
+// after the reconnect.
 func (s *suite) updateWhileCut(t *testing.T) {
 	s.needCut(t)
 	svc, owner := s.service("cut-update"), s.namingClient(t, "")
@@ -85,7 +87,7 @@ func (s *suite) listenAfterCut(t *testing.T) {
 	publish(t, writer, configGroup, id, "before")
 	h.waitFor(t, writer, id, "before")
 	s.Cut(t, func() {})
-	eventually(t, "publish after the cut", func() string {
+	eventuallyNone(t, "publish after the cut", func() string {
 		if ok, err := writer.PublishConfig(vo.ConfigParam{DataId: id, Group: configGroup, Content: "after"}); !ok || err != nil {
 			return "refused"
 		}
@@ -115,7 +117,7 @@ func (s *suite) restart(t *testing.T) {
 	s.waitAdmin(t, svc, in.record())
 	w.waitFor(t, "registered again, the console's edit kept", in.record())
 	waitConfig(t, c, configGroup, id, "kept")
-	eventually(t, "publish", func() string {
+	eventuallyNone(t, "publish", func() string {
 		if ok, err := c.PublishConfig(vo.ConfigParam{DataId: id, Group: configGroup, Content: "new"}); !ok || err != nil {
 			return "refused"
 		}

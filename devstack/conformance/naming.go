@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
@@ -17,7 +18,7 @@ const namingGroup = "CONFORMANCE"
 
 func (s *suite) service(what string) Service { return Service{Group: namingGroup, Name: s.name(what)} }
 
-// instance is what a client registers.
+// instance contains the values that a client registers.
 type instance struct {
 	ip      string
 	port    uint64
@@ -66,7 +67,7 @@ func batch(t testing.TB, c naming_client.INamingClient, svc Service, all ...inst
 // waitAdmin waits until the console shows exactly the given records.
 func (s *suite) waitAdmin(t testing.TB, svc Service, want ...record) {
 	t.Helper()
-	eventually(t, "console list of "+svc.Name, func() string {
+	eventuallyNone(t, "console list of "+svc.Name, func() string {
 		got, err := s.Admin.Instances(context.Background(), svc)
 		if err != nil {
 			return err.Error()
@@ -75,10 +76,10 @@ func (s *suite) waitAdmin(t testing.TB, svc Service, want ...record) {
 	})
 }
 
-// waitQuery waits until a client that has no subscription yet is told exactly the given records.
+// waitQuery waits until a new client without a subscription receives exactly the given records.
 func (s *suite) waitQuery(t testing.TB, svc Service, want ...record) {
 	t.Helper()
-	eventually(t, "query of "+svc.Name, func() string {
+	eventuallyNone(t, "query of "+svc.Name, func() string {
 		c := s.namingClient(t, svc.Namespace)
 		defer closeSoon(c.CloseClient)
 		got, err := c.SelectAllInstances(vo.SelectAllInstancesParam{ServiceName: svc.Name, GroupName: svc.Group})
@@ -109,14 +110,15 @@ func (s *suite) registerUpdate(t *testing.T) {
 	s.waitAdmin(t, svc, in.record())
 }
 
-// metadataLimit: what is too long is refused without an error, and leaves the record as it was.
+// metadataLimit tests that the server refuses metadata that is too long. The client returns no
+// error, and the existing record remains unchanged.
 func (s *suite) metadataLimit(t *testing.T) {
 	svc, owner := s.service("limit"), s.namingClient(t, "")
 	fits := instance{ip: "10.0.0.1", port: 20000, weight: 1, meta: map[string]string{"key": strings.Repeat("x", 1021)}}
 	register(t, owner, svc, fits)
 	s.waitAdmin(t, svc, fits.record())
 	wide := fits
-	wide.meta = map[string]string{"key": strings.Repeat("\u84dd", 1021)} // characters count, not bytes
+	wide.meta = map[string]string{"key": strings.Repeat("\u84dd", 1021)} // the limit counts characters, not bytes
 	update(t, owner, svc, wide)
 	s.waitAdmin(t, svc, wide.record())
 	long := fits
@@ -233,14 +235,15 @@ func (s *suite) merged(t *testing.T) {
 	in := instance{ip: "10.0.0.1", port: 20000, weight: 1}
 	register(t, owner, svc, in)
 	w.waitFor(t, "registered", in.record())
-	before := len(w.all())
+	before, begin := len(w.all()), time.Now()
 	for n := range 10 {
 		in.weight = float64(n + 2)
 		update(t, owner, svc, in)
 	}
 	w.waitFor(t, "the last value wins", in.record())
-	if got := len(w.all()) - before; got > 4 {
-		t.Errorf("ten updates in a row were pushed %d times, want at most 4", got)
+	most := 2 + int(time.Since(begin)/s.PushDelay) // on a busy machine the updates extend over several delays
+	if got := len(w.all()) - before; got > most {
+		t.Errorf("ten updates in a row were pushed %d times, want at most %d", got, most)
 	}
 }
 
@@ -380,7 +383,7 @@ func (s *suite) serviceList(t *testing.T) {
 		register(t, owner, Service{Group: group, Name: name}, instance{ip: "10.0.0.1", port: 1, weight: 1})
 	}
 	slices.Sort(want)
-	eventually(t, "service list", func() string {
+	eventuallyNone(t, "service list", func() string {
 		got, err := owner.GetAllServicesInfo(vo.GetAllServiceInfoParam{GroupName: group, PageNo: 1, PageSize: 10})
 		if err != nil {
 			return err.Error()

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"time"
 )
 
-// Run runs the whole suite. The tests that leave the server alone run in parallel with each other, then those that cut
-// connections or restart it run one after the other.
+// Run runs the whole suite. Tests that do not disturb the server run first and in parallel. Tests
+// that close connections or restart the server then run one after the other.
 func Run(t *testing.T, target Target) {
 	t.Helper()
 	if len(target.Servers) == 0 || target.Admin == nil {
@@ -15,6 +16,9 @@ func Run(t *testing.T, target Target) {
 	}
 	if target.Namespace == "" {
 		target.Namespace = "conformance"
+	}
+	if target.PushDelay == 0 {
+		target.PushDelay = 500 * time.Millisecond
 	}
 	s := &suite{Target: target, run: fmt.Sprintf("%08x", rand.Uint32())}
 	t.Run("calm", func(t *testing.T) {
@@ -59,15 +63,18 @@ func (s *suite) calm() map[string]func(*testing.T) {
 		"groups and namespaces":          s.groupsNamespaces,
 		"empty lists":                    s.emptyLists,
 		"service list":                   s.serviceList,
+		"clusters":                       s.clusters,
 		"console edit wins":              s.consoleEdit,
 		"console edit outlives register": s.consoleOutlives,
 		"console ejects":                 s.consoleEjects,
 		"silent client is ejected":       s.silentClient,
+		"HTTP answers":                   s.httpAnswers,
 	}
 }
 
 func (s *suite) stormy() []step {
 	return []step{
+		{"console edits of a batch", s.consoleBatch}, // moves the clock
 		{"redo after a cut", s.redo},
 		{"redo of a disabled instance", s.redoDisabled},
 		{"update while cut off", s.updateWhileCut},

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -15,40 +17,51 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// Target is a server under test.
+// Target is the tested server.
 type Target struct {
-	// Servers is where the clients connect. It may lead through a proxy that Cut controls.
+	// Servers contains the addresses for the clients. They may belong to a proxy that Cut controls.
 	Servers []constant.ServerConfig
-	// Namespace is the id of a second namespace that may be used; empty means "conformance".
+	// Namespace is the ID of a second namespace for the tests. The default is "conformance".
 	Namespace string
-	// Admin is the console's side of the server.
+	// Admin gives access to the server as an administrator.
 	Admin Admin
-	// Cut cuts the clients' connections, keeps them out while it calls during, lets them come back and returns. Nil if
-	// the target cannot.
+	// Cut closes the clients' connections, refuses new ones while it calls during, and then allows
+	// them again. It is nil if the target does not support this.
 	Cut func(t testing.TB, during func())
-	// Restart stops the server, starts it again with the data that it keeps and returns when it is ready. Nil if the
-	// target cannot.
+	// Restart stops the server, starts it again with its stored data and returns when the server is
+	// ready. It is nil if the target does not support this.
 	Restart func(t testing.TB)
-	// SkipEjection leaves out the test that a silent client is removed, which takes half a minute.
+	// HTTP is the address of the server's HTTP API as host:port. If it is empty, the answers of
+	// this API are not tested.
+	HTTP string
+	// PassTime moves the server's clock. If it is nil, the tests wait instead.
+	PassTime func(time.Duration)
+	// PushDelay is the time for which the server collects changes of a service before it pushes
+	// them. The default is 500 ms, as in a real server.
+	PushDelay time.Duration
+	// SkipEjection skips the test for the removal of silent clients, which takes half a minute.
 	SkipEjection bool
 }
 
-// Admin is what the suite does as the console.
+// Admin contains the operations of the Nacos console that the suite uses.
 type Admin interface {
-	// Edit sets an instance's weight, enabled and metadata above what its owner registers.
+	// Edit sets the weight, enabled and metadata of an instance. These values override those of its
+	// owner.
 	Edit(ctx context.Context, service Service, edit Edit) error
-	// Instances returns all instances, also the disabled ones.
+	// Instances returns all instances, including disabled ones.
 	Instances(ctx context.Context, service Service) ([]model.Instance, error)
 }
 
-// Service names a service. An empty namespace means the public one.
+// Service identifies a service. An empty namespace stands for the public one.
 type Service struct {
 	Namespace, Group, Name string
 }
 
-// Edit is a console edit. As at the console, all three values are set at once.
+// Edit is a console edit. As in the console, all three values are set at once.
 type Edit struct {
 	IP       string
 	Port     uint64
@@ -57,10 +70,11 @@ type Edit struct {
 	Metadata map[string]string
 }
 
-// HTTPAdmin returns the console's side of a Nacos 3 with the given HTTP address (host:port) and no access control.
+// HTTPAdmin returns an [Admin] for a Nacos 3 server with the given HTTP address (host:port) and
+// without access control.
 func HTTPAdmin(addr string) Admin {
 	return httpAdmin{base: "http://" + addr + "/nacos/v3/admin/ns/instance", client: &http.Client{
-		Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true},
+		Timeout: eventually.Limit, Transport: &http.Transport{DisableKeepAlives: true},
 	}}
 }
 
@@ -113,12 +127,32 @@ func (a httpAdmin) Instances(ctx context.Context, s Service) ([]model.Instance, 
 	return out, nil
 }
 
-// errNotFound is how the real server answers for a service without instances: status 404, "service … is not found!"
-// before the first registration and "cluster DEFAULT is not found!" after the last deregistration.
+// Clusters returns the names of a service's clusters, sorted.
+func (a httpAdmin) Clusters(ctx context.Context, s Service) ([]string, error) {
+	target := strings.TrimSuffix(a.base, "instance") + "service?" + a.values(s).Encode()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	var detail struct {
+		ClusterMap map[string]json.RawMessage `json:"clusterMap"`
+	}
+	if err := a.do(req, &detail); err != nil && !errors.Is(err, errNotFound) {
+		return nil, err
+	}
+	return slices.Sorted(maps.Keys(detail.ClusterMap)), nil
+}
+
+// errNotFound stands for the answer of a real server for a service without instances. Its status is
+// 404, and its text is "service … is not found!" before the first registration and "cluster DEFAULT
+// is not found!" after the last deregistration.
 var errNotFound = errors.New("not found")
 
-// codeServerError is the code in the answer's body that goes with errNotFound; an unknown path has none.
-const codeServerError = 30000
+// Codes of the answers that correspond to errNotFound. The answer for an unknown path has no code.
+const (
+	codeServerError = 30000 // from the list of instances, with status 404
+	codeNoService   = 21008 // from the description of a service, with status 400
+)
 
 func (a httpAdmin) do(req *http.Request, data any) error {
 	resp, err := a.client.Do(req)
@@ -136,7 +170,8 @@ func (a httpAdmin) do(req *http.Request, data any) error {
 		Data    json.RawMessage `json:"data"`
 	}
 	err = json.Unmarshal(raw, &envelope)
-	if err == nil && resp.StatusCode == http.StatusNotFound && envelope.Code == codeServerError {
+	if err == nil && (resp.StatusCode == http.StatusNotFound && envelope.Code == codeServerError ||
+		resp.StatusCode == http.StatusBadRequest && envelope.Code == codeNoService) {
 		return fmt.Errorf("%s %s: %w: %s", req.Method, req.URL.Path, errNotFound, envelope.Data)
 	}
 	if err != nil || resp.StatusCode != http.StatusOK || envelope.Code != 0 {

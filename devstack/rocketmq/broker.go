@@ -6,58 +6,62 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/internal/rmqwire"
 )
 
-// Broker is one of a server's brokers, for tests to look at and to change. All methods may be called concurrently; what
-// they return belongs to the caller.
+// Broker gives tests access to one of a server's brokers. All methods may be called concurrently.
+// The caller may modify the returned values.
 type Broker struct {
 	server *rmqwire.Server
 	wire   *rmqwire.Broker
 }
 
-// Name returns the broker's name, as routes have it.
+// Name returns the name of the broker, as in routes.
 func (b *Broker) Name() string { return b.wire.Name() }
 
 // BrokerAddr returns the broker's address as host:port.
 func (b *Broker) BrokerAddr() string { return b.wire.Addr() }
 
-// Down is a crash of the broker, until it is called with false: its clients are cut and turned away, and the name server
-// does not know it any more. Topics, messages, offsets and groups are kept; members and queue locks are gone.
+// Down simulates a crash of the broker if on is true, and restarts the broker if on is false. At
+// the crash, the broker closes all connections and refuses new ones, and the name server removes
+// it. Topics, messages, offsets and groups are kept; members and queue locks are lost.
 func (b *Broker) Down(on bool) { b.server.Down(b.wire, on) }
 
-// StepClock moves the broker's clock, back if d is negative: delayed messages and retries come due, producers are asked
-// about transactions, queue locks expire, long polls end, and messages are stamped by the new time. Messages that wait
-// since before a step back are delivered at once, as RocketMQ does. The expiry of silent members is not touched.
+// StepClock moves the broker's clock forward, or back if d is negative. The new time applies to
+// delayed messages and retries, transaction checks, queue locks, long polls and the timestamps of
+// messages. After a step back, delayed messages from before are delivered at once, as in RocketMQ.
+// StepClock has no effect on the expiry of silent members.
 func (b *Broker) StepClock(d time.Duration) { b.wire.StepClock(d) }
 
-// CreateTopic makes a topic have the given number of queues, at least one: it creates the topic or changes the number.
-// Messages in queues that are taken away stay where they are.
+// CreateTopic creates a topic with the given number of queues, or changes the number of queues of
+// an existing topic. The minimum is one queue. Messages in removed queues are kept.
 func (b *Broker) CreateTopic(name string, queues int) { b.wire.CreateTopic(name, max(queues, 1)) }
 
-// CreateGroup creates a consumer group if there is none of the name.
+// CreateGroup creates a consumer group if it does not exist.
 func (b *Broker) CreateGroup(name string) { b.wire.CreateGroup(name) }
 
-// Trim forgets the messages of a topic but the newest keep of each queue, as a broker does with old ones.
+// Trim removes the messages of a topic except for the newest keep ones of each queue, as a broker
+// does with old messages.
 func (b *Broker) Trim(topic string, keep int) { b.wire.Trim(topic, max(keep, 0)) }
 
-// Topics returns the names of all topics but the broker's own, in order. Those of retries (%RETRY%group) and dead
-// letters (%DLQ%group) are among them.
+// Topics returns the names of all topics except for the broker's internal ones, sorted. They
+// include the topics for retries (%RETRY%group) and dead letters (%DLQ%group).
 func (b *Broker) Topics() []string { return b.wire.Topics() }
 
-// Groups returns the names of all consumer groups, in order.
+// Groups returns the names of all consumer groups, sorted.
 func (b *Broker) Groups() []string { return b.wire.Groups() }
 
-// Messages returns a topic's messages, queue by queue.
+// Messages returns the messages of a topic, grouped by queue.
 func (b *Broker) Messages(topic string) []Message { return convert(b.wire.Messages(topic), newMessage) }
 
-// Offsets returns what a group has committed: the offset of the next message, for each queue with a commit.
+// Offsets returns the committed offsets of a group: the offset of the next message for each queue
+// with a commit.
 func (b *Broker) Offsets(group string) map[Queue]int64 { return byQueue(b.wire.Offsets(group)) }
 
 // MaxOffsets returns the offset after the last message for each queue of a topic.
 func (b *Broker) MaxOffsets(topic string) map[Queue]int64 { return byQueue(b.wire.MaxOffsets(topic)) }
 
-// Members returns a group's members in the order in which they came.
+// Members returns the members of a group in the order in which they joined.
 func (b *Broker) Members(group string) []Member {
 	return convert(b.wire.Members(group), func(m rmqwire.Member) Member { return Member(m) })
 }
 
-// Locks returns the client ids that hold queues of a group.
+// Locks returns the client IDs that hold the queue locks of a group.
 func (b *Broker) Locks(group string) map[Queue]string { return byQueue(b.wire.Locks(group)) }

@@ -12,21 +12,24 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	devstack "github.com/bluegreen-go/bluegreen/devstack/rocketmq"
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// sendSoon sends a message again and again until it is stored. The client would wait 3 s for a broker that is gone.
+// sendSoon repeats a message until it is stored. The client itself would wait 3 s for a broker that
+// is gone.
 func sendSoon(t *testing.T, p rocketmq.Producer, body string) {
 	t.Helper()
-	eventually(t, "the message is stored", func() bool {
+	eventually.True(t, "the message is stored", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 		defer cancel()
 		return send(ctx, p, body) == nil
 	})
 }
 
-// TestOneBrokerDown has a topic on two brokers, one of which goes away and comes back.
+// TestOneBrokerDown uses a topic on two brokers. One of them goes down and returns.
 func TestOneBrokerDown(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithBrokers(2), devstack.WithTopic("orders", 1))
 	a, b := srv.Brokers()[0], srv.Brokers()[1]
 	h, _ := consume(t, srv, "g")
@@ -43,11 +46,11 @@ func TestOneBrokerDown(t *testing.T) {
 	if n, m := len(a.Messages("orders")), len(b.Messages("orders")); n == 0 || m == 0 {
 		t.Fatalf("%s has %d messages and %s %d, want some at each", a.Name(), n, b.Name(), m)
 	}
-	eventually(t, "all are handled", func() bool { return h.distinct() == all })
+	eventually.True(t, "all are handled", func() bool { return h.distinct() == all })
 
 	names := remoting.NewCluster([]string{srv.NameServerAddr()}, remoting.Options{})
 	defer names.Close()
-	queues := func(want int) { // clients look again every 30 s only
+	queues := func(want int) { // clients read routes only every 30 s
 		t.Helper()
 		if route, err := names.Route(t.Context(), "orders"); err != nil || len(route.Queues) != want {
 			t.Errorf("the route is %+v, %v; want %d queues", route, err, want)
@@ -60,7 +63,7 @@ func TestOneBrokerDown(t *testing.T) {
 	if n := len(b.Messages("orders")); n != kept {
 		t.Errorf("the broker that is down has stored %d messages", n-kept)
 	}
-	eventually(t, "what the other has stored is handled", func() bool { return h.distinct() == all })
+	eventually.True(t, "what the other has stored is handled", func() bool { return h.distinct() == all })
 
 	b.Down(false)
 	queues(2)
@@ -70,6 +73,7 @@ func TestOneBrokerDown(t *testing.T) {
 }
 
 func TestOneClockIsOff(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithBrokers(2), devstack.WithTopic("orders", 1))
 	a, b := srv.Brokers()[0], srv.Brokers()[1]
 	p := newProducer(t, srv, patience)
@@ -88,8 +92,9 @@ func TestOneClockIsOff(t *testing.T) {
 	}
 }
 
-// TestCutAfterSomeRequests cuts a connection once it has made so many requests.
+// TestCutAfterSomeRequests closes a connection after a number of requests.
 func TestCutAfterSomeRequests(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	p := newProducer(t, srv, time.Second)
 	var requests atomic.Int32
@@ -104,8 +109,10 @@ func TestCutAfterSomeRequests(t *testing.T) {
 	}
 }
 
-// TestStateOutlivesTheServer has a consumer and a delayed message that go on where another server has stopped.
+// TestStateOutlivesTheServer checks that a new server continues with the consumer offsets and the
+// delayed message of a closed one.
 func TestStateOutlivesTheServer(t *testing.T) {
+	t.Parallel()
 	file := devstack.WithStateFile(filepath.Join(t.TempDir(), "messages"))
 	srv := devstack.RunT(t, file, devstack.WithTopic("orders", 1))
 	h, c := consume(t, srv, "g")
@@ -113,11 +120,11 @@ func TestStateOutlivesTheServer(t *testing.T) {
 	if err := send(t.Context(), p, "handled"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "handled", func() bool { return h.of("handled") == 1 })
+	eventually.True(t, "handled", func() bool { return h.of("handled") == 1 })
 	if err := c.Shutdown(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "committed", func() bool { return srv.Offsets("g")[devstack.Queue{Topic: "orders"}] == 1 })
+	eventually.True(t, "committed", func() bool { return srv.Offsets("g")[devstack.Queue{Topic: "orders"}] == 1 })
 	if err := send(t.Context(), p, "left"); err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +137,7 @@ func TestStateOutlivesTheServer(t *testing.T) {
 
 	srv = devstack.RunT(t, file)
 	h, _ = consume(t, srv, "g")
-	eventually(t, "what was left is handled", func() bool { return h.of("left") == 1 && h.of("later") == 1 })
+	eventually.True(t, "what was left is handled", func() bool { return h.of("left") == 1 && h.of("later") == 1 })
 	if n := h.of("handled"); n != 0 {
 		t.Errorf("what was handled before came %d times", n)
 	}

@@ -1,29 +1,34 @@
-// Package rocketmq runs a RocketMQ inside the process: a name server and one broker, or several, that unmodified clients
-// (rocketmq-client-go v2) talk to over loopback. It starts in milliseconds.
+// Package rocketmq runs an in-process RocketMQ for examples and tests: a name server and one or
+// more brokers. Unmodified clients (rocketmq-client-go v2) connect to it over loopback. It starts
+// in milliseconds.
 //
 // Use [RunT] in tests and [Start] in programs:
 //
 //	srv := rocketmq.RunT(t)
 //	producer.NewDefaultProducer(producer.WithNsResolver(primitive.NewPassthroughResolver([]string{srv.NameServerAddr()})))
 //
-// What clients can do:
+// Clients can do the following:
 //
-//   - send: single, batch, one-way, delayed by level, in transactions, whose producers are asked what has become of them
-//     ([WithTransactionChecks]);
-//   - consume: long polling, tags, SQL92 expressions with [WithPropertyFilter], queue locks and order, retries, and dead
-//     letters in the topic %DLQ%group;
-//   - manage, as mqadmin and consoles do: topics with their queues and permissions, groups with all their settings, who
-//     consumes what and how far, messages by identity, key and offset, offsets to be reset or cloned, a message handed to
-//     a consumer once more.
+//   - Send messages: single messages, batches, one-way, with a delay level and in transactions,
+//     including the broker's checks of open transactions ([WithTransactionChecks]).
+//   - Consume messages: with long polling, tags, SQL92 expressions ([WithPropertyFilter]), queue
+//     locks, ordered consumption and retries. Dead letters are in the topic %DLQ%group.
+//   - Manage the brokers, as mqadmin and consoles do: topics with their queues and permissions,
+//     groups with all settings, the progress of consumers, queries of messages by ID, key and
+//     offset, resets and copies of offsets, and direct delivery of a message to a consumer.
 //
-// Beside the protocol there are things that a real broker does not offer. The state is there to look at
-// ([Broker.Messages], [Broker.Offsets], [Broker.Members] …). A broker's clock can be stepped ([Broker.StepClock]) and the
-// delay levels chosen ([WithDelayLevels]). Of several brokers ([WithBrokers]) one can be down ([Broker.Down]) while the
-// others serve. Requests can be refused, answers lost or late, connections cut at any point, groups unknown
-// ([Server.RefuseRequests], [Server.LoseAnswers], [Server.Control], [Server.HideGroup] …).
+// In addition to the protocol, the server offers functions that a real one does not:
 //
-// It is for development and tests: everything is in memory, without access control, replicas, POP consumers or
-// request-reply, and only loopback addresses are served. [WithStateFile] keeps what there is from one server to the next.
-// The package conformance holds the suite that keeps it like RocketMQ: it takes the address of a name server and is run
-// against a real one as well.
+//   - Tests can read its state ([Broker.Messages], [Broker.Offsets], [Broker.Members] …).
+//   - Tests can move a broker's clock ([Broker.StepClock]) and choose the delay levels
+//     ([WithDelayLevels]).
+//   - With several brokers ([WithBrokers]), one can be down ([Broker.Down]) while the others work.
+//   - Fault injection can refuse requests, lose or delay answers, close connections at any point
+//     and hide groups ([Server.RefuseRequests], [Server.LoseAnswers], [Server.Control],
+//     [Server.HideGroup] …).
+//
+// The server is for development and tests. It keeps all data in memory and has no access control,
+// replicas, POP consumers or request-reply messages. It accepts only loopback addresses.
+// [WithStateFile] keeps the data for the next server. The package conformance contains a test suite
+// that takes the address of a name server and also runs against a real RocketMQ.
 package rocketmq

@@ -3,7 +3,6 @@ package rocketmq_test
 import (
 	"context"
 	"errors"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -15,23 +14,11 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/producer"
 
 	devstack "github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
-// patience is for a machine that is busy, and for a client that looks again every 20 or 30 seconds.
-const patience = time.Minute
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("after %v still not: %s", patience, what)
-		}
-		<-tick.C
-	}
-}
+const patience = eventually.Limit
 
 func newProducer(t *testing.T, srv *devstack.Server, timeout time.Duration) rocketmq.Producer {
 	t.Helper()
@@ -49,7 +36,7 @@ func newProducer(t *testing.T, srv *devstack.Server, timeout time.Duration) rock
 	return p
 }
 
-// handled counts what a consumer has handled, by body.
+// handled counts the messages that a consumer has handled, by body.
 type handled struct {
 	mu sync.Mutex
 	n  map[string]int
@@ -61,7 +48,7 @@ func (h *handled) of(body string) int {
 	return h.n[body]
 }
 
-// distinct says how many bodies there were.
+// distinct returns the number of different bodies.
 func (h *handled) distinct() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -106,12 +93,13 @@ func send(ctx context.Context, p rocketmq.Producer, body string) error {
 }
 
 func TestLedger(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 2), devstack.WithGroup("idle"))
 	h, c := consume(t, srv, "g")
 	if err := send(t.Context(), newProducer(t, srv, patience), "a"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "handled", func() bool { return h.of("a") == 1 })
+	eventually.True(t, "handled", func() bool { return h.of("a") == 1 })
 	all := srv.Messages("orders")
 	if len(all) != 1 || string(all[0].Body) != "a" || all[0].Properties["UNIQ_KEY"] == "" {
 		t.Fatalf("stored: %+v", all)
@@ -125,16 +113,16 @@ func TestLedger(t *testing.T) {
 	if err := c.Shutdown(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the closed member has left, and its offsets are there", func() bool {
+	eventually.True(t, "the closed member has left, and its offsets are there", func() bool {
 		return len(srv.Members("g")) == 0 && srv.Offsets("g")[all[0].Queue] == srv.MaxOffsets("orders")[all[0].Queue]
 	})
 }
 
-// unanswered sends a message that is stored while its producer waits in vain. A
-// producer that is slow to connect begins anew.
+// unanswered sends a message that is stored, but whose producer gets no answer. It repeats the
+// attempt if the producer was too slow to connect.
 func unanswered(t *testing.T, srv *devstack.Server, p rocketmq.Producer, body string) {
 	t.Helper()
-	eventually(t, "it is stored", func() bool {
+	eventually.True(t, "it is stored", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 		defer cancel()
 		if err := send(ctx, p, body); err == nil {
@@ -145,9 +133,10 @@ func unanswered(t *testing.T, srv *devstack.Server, p rocketmq.Producer, body st
 }
 
 func TestLostAnswer(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	p := newProducer(t, srv, 300*time.Millisecond)
-	srv.LoseAnswers(devstack.Send, -1) // the client tries up to three times
+	srv.LoseAnswers(devstack.Send, -1) // the client makes up to three attempts
 	unanswered(t, srv, p, "a")
 	srv.LoseAnswers(devstack.Send, 0)
 	if err := send(t.Context(), p, "a"); err != nil {
@@ -159,11 +148,12 @@ func TestLostAnswer(t *testing.T) {
 }
 
 func TestCutOnAnswer(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	p := newProducer(t, srv, 300*time.Millisecond)
 	srv.CutOnAnswer(devstack.Send, 1)
 	unanswered(t, srv, p, "a")
-	eventually(t, "the client comes back", func() bool {
+	eventually.True(t, "the client comes back", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		return send(ctx, p, "b") == nil
@@ -174,6 +164,7 @@ func TestCutOnAnswer(t *testing.T) {
 }
 
 func TestRefusedRequests(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	p := newProducer(t, srv, patience)
 	srv.RefuseRequests(devstack.Send, -1, devstack.NoPermission)
@@ -190,12 +181,13 @@ func TestRefusedRequests(t *testing.T) {
 }
 
 func TestStalledAnswer(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	p := newProducer(t, srv, patience)
 	srv.Stall(devstack.Send, time.Hour)
 	done := make(chan error, 1)
 	go func() { done <- send(t.Context(), p, "a") }()
-	eventually(t, "the message is stored", func() bool { return len(srv.Messages("orders")) == 1 })
+	eventually.True(t, "the message is stored", func() bool { return len(srv.Messages("orders")) == 1 })
 	select {
 	case err := <-done:
 		t.Errorf("answered while stalled: %v", err)
@@ -208,6 +200,7 @@ func TestStalledAnswer(t *testing.T) {
 }
 
 func TestControl(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	p := newProducer(t, srv, patience)
 	srv.Control(devstack.Send, func(r devstack.Request) devstack.Verdict {
@@ -226,6 +219,7 @@ func TestControl(t *testing.T) {
 }
 
 func TestHiddenGroupIsSilent(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	srv.HideGroup("g", true)
 	var beats sync.WaitGroup
@@ -239,22 +233,23 @@ func TestHiddenGroupIsSilent(t *testing.T) {
 	if err := send(t.Context(), newProducer(t, srv, patience), "a"); err != nil {
 		t.Fatal(err)
 	}
-	beats.Wait() // it has asked for the members, and found none
+	beats.Wait() // the client has asked for the members and received none
 	if len(srv.Members("g")) != 0 || h.of("a") != 0 {
 		t.Errorf("members %v, handled %d; want none", srv.Members("g"), h.of("a"))
 	}
 	srv.HideGroup("g", false)
-	eventually(t, "with the next heartbeat it works", func() bool { return h.of("a") == 1 })
+	eventually.True(t, "with the next heartbeat it works", func() bool { return h.of("a") == 1 })
 }
 
 func TestRestartKeepsMessages(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 2))
 	h, _ := consume(t, srv, "g")
 	p := newProducer(t, srv, patience)
 	if err := send(t.Context(), p, "before"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "handled", func() bool { return h.of("before") == 1 })
+	eventually.True(t, "handled", func() bool { return h.of("before") == 1 })
 	addr := srv.BrokerAddr()
 	if err := srv.Restart(50 * time.Millisecond); err != nil {
 		t.Fatal(err)
@@ -262,17 +257,18 @@ func TestRestartKeepsMessages(t *testing.T) {
 	if srv.BrokerAddr() != addr || len(srv.Messages("orders")) != 1 {
 		t.Errorf("now at %s with %d messages", srv.BrokerAddr(), len(srv.Messages("orders")))
 	}
-	eventually(t, "the producer is back", func() bool { return send(t.Context(), p, "after") == nil })
-	if os.Getenv("BLUEGREEN_FAULTS_LONG") != "1" {
-		return // its next heartbeat can be 30 s away
+	eventually.True(t, "the producer is back", func() bool { return send(t.Context(), p, "after") == nil })
+	if !soak.On() {
+		return // the next heartbeat can be 30 s away
 	}
-	eventually(t, "the consumer is back", func() bool { return h.of("after") >= 1 && len(srv.Members("g")) == 1 })
+	eventually.True(t, "the consumer is back", func() bool { return h.of("after") >= 1 && len(srv.Members("g")) == 1 })
 }
 
 func TestCutIsLeaving(t *testing.T) {
+	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	consume(t, srv, "g")
-	eventually(t, "the member is there", func() bool { return len(srv.Members("g")) == 1 })
+	eventually.True(t, "the member is there", func() bool { return len(srv.Members("g")) == 1 })
 	old := srv.Members("g")[0].Addr
 	n := srv.Cut(func(c devstack.Conn) bool { return len(c.Groups) == 1 && c.Groups[0] == "g" && c.ClientID != "" })
 	if n != 1 {
@@ -286,6 +282,7 @@ func TestCutIsLeaving(t *testing.T) {
 }
 
 func TestCloseIsFinal(t *testing.T) {
+	t.Parallel()
 	srv, err := devstack.Start()
 	if err != nil {
 		t.Fatal(err)
@@ -301,6 +298,7 @@ func TestCloseIsFinal(t *testing.T) {
 }
 
 func TestLoopbackOnly(t *testing.T) {
+	t.Parallel()
 	for _, addr := range []string{"0.0.0.0:0", "8.8.8.8:1", "localhost:0", "x", "[::1]:0"} {
 		if srv, err := devstack.Start(devstack.WithAddrs(addr, "")); err == nil {
 			t.Errorf("%s is served", addr)

@@ -2,6 +2,7 @@ package rocketmq_test
 
 import (
 	"bytes"
+	"flag"
 	"fmt"
 	"os"
 	"runtime"
@@ -11,14 +12,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 )
 
-// ours is in the stack of every goroutine of a server.
+// ours is a part of the stack trace of every goroutine of a server.
 const ours = "/devstack/internal/rmqwire."
 
-// TestMain looks for goroutines of servers that have been closed. It cannot look for all that are left:
-// rocketmq-client-go leaves many of many kinds behind, for half a minute, an hour or a month. The server's own package
-// has no client and looks for all.
+// TestMain checks for goroutines of closed servers. It cannot check for all remaining goroutines,
+// because rocketmq-client-go leaves many behind, for half a minute, an hour or a month. The tests
+// of the server's own package use no client and check for all of them.
 func TestMain(m *testing.M) {
 	conformance.SilenceClients()
+	if err := flag.Set("test.parallel", "8"); err != nil { // most tests wait
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
 	code := m.Run()
 	if stacks := left(); code == 0 && stacks != nil {
 		fmt.Fprintf(os.Stderr, "goroutines of closed servers:\n%s\n", stacks)

@@ -8,19 +8,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/internal/rmqwire"
 )
 
-// What a server is unless options say otherwise.
+// Defaults of a server.
 const (
-	// DefaultQueues is how many queues a topic has that is created by its first message.
+	// DefaultQueues is the number of queues of a topic that is created by its first message.
 	DefaultQueues = 4
-	// DefaultMemberExpiry is how long a member stays without a heartbeat.
+	// DefaultMemberExpiry is the time after which a member without heartbeats is removed.
 	DefaultMemberExpiry = 2 * time.Minute
-	// BrokerName is the first broker's name, ClusterName that of the cluster.
+	// BrokerName is the name of the first broker, ClusterName the name of the cluster.
 	BrokerName  = "broker-a"
 	ClusterName = "DefaultCluster"
 )
 
-// DefaultDelayLevels returns the delay levels of RocketMQ: 1 s 5 s 10 s 30 s, 1 to 10 min, 20 min 30 min, 1 h 2 h. The
-// first is level 1. The first retry of a message has level 3, each further one a level more.
+// DefaultDelayLevels returns the delay levels of RocketMQ: 1 s 5 s 10 s 30 s, 1 to 10 min, 20 min
+// 30 min, 1 h 2 h. The first one is level 1. The first retry of a message has level 3, and each
+// further retry is one level higher.
 func DefaultDelayLevels() []time.Duration {
 	levels := []time.Duration{time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second}
 	for m := range 10 {
@@ -49,7 +50,7 @@ type config struct {
 	delays               []time.Duration
 	checks               rmqwire.Checks
 	noTopics, noGroups   bool
-	sql                  bool
+	sql, binary          bool
 	expiry               time.Duration
 	stateFile            string
 	logger               *slog.Logger
@@ -69,20 +70,22 @@ func newConfig(opts []Option) config {
 	return c
 }
 
-// WithBrokers sets how many brokers the server has, from 1 to 26; they are named broker-a, broker-b … Topics and groups
-// of other options are created at each of them, so that a topic has its queues at all.
+// WithBrokers sets the number of brokers, from 1 to 26. Their names are broker-a, broker-b and so
+// on. Topics and groups of other options are created on each broker, so a topic has its number of
+// queues on each of them.
 func WithBrokers(n int) Option {
 	return optionFunc(func(c config) config { c.brokers = min(max(n, 1), 26); return c })
 }
 
-// WithAddrs sets the addresses of the name server and of the first broker, such as 127.0.0.1:9876 and 127.0.0.1:10911. Only
-// IPv4 loopback is accepted, as clients take nothing else. The default is any free ports.
+// WithAddrs sets the addresses of the name server and of the first broker, such as 127.0.0.1:9876
+// and 127.0.0.1:10911. Only IPv4 loopback addresses are accepted, because clients do not support
+// others. By default, the server uses any free ports.
 func WithAddrs(nameServer, broker string) Option {
 	return optionFunc(func(c config) config { c.nameAddr, c.brokerAddr = nameServer, broker; return c })
 }
 
-// WithDelayLevels sets the delay levels, the first of which is level 1. A higher level than there is means the last. An
-// empty list keeps [DefaultDelayLevels].
+// WithDelayLevels sets the delay levels. The first one is level 1. A message with a higher level
+// than the last one gets the last one. An empty list keeps [DefaultDelayLevels].
 func WithDelayLevels(levels ...time.Duration) Option {
 	return optionFunc(func(c config) config {
 		if len(levels) > 0 {
@@ -92,9 +95,10 @@ func WithDelayLevels(levels ...time.Duration) Option {
 	})
 }
 
-// WithTransactionChecks sets when a producer is asked what has become of a transaction that it has not ended: first when
-// the message is as old as after says, then again and again; a message that it was asked about most times is given up.
-// The default is RocketMQ's: after 6 s, every 30 s, 15 times.
+// WithTransactionChecks sets when the broker asks a producer for the state of an open transaction.
+// The first check takes place when the message has the age after, and further ones follow at the
+// interval every. After most checks, the message is dropped. The defaults are those of RocketMQ: 6
+// s, 30 s and 15.
 func WithTransactionChecks(after, every time.Duration, most int) Option {
 	return optionFunc(func(c config) config {
 		c.checks = rmqwire.Checks{After: after, Every: every, Most: most}
@@ -115,31 +119,40 @@ func WithGroup(name string) Option {
 	return optionFunc(func(c config) config { c.groups = append(slices.Clip(c.groups), name); return c })
 }
 
-// WithoutAutoTopics refuses messages to topics that have not been created.
+// WithoutAutoTopics refuses messages to topics that do not exist. By default, the first message
+// creates the topic.
 func WithoutAutoTopics() Option {
 	return optionFunc(func(c config) config { c.noTopics = true; return c })
 }
 
-// WithoutAutoGroups does not know consumer groups that have not been created: their heartbeats are passed over in
-// silence, so that such a consumer gets no queue and no error.
+// WithoutAutoGroups disables the automatic creation of consumer groups. The server ignores
+// heartbeats for a missing group, so its consumers get no queues and no error.
 func WithoutAutoGroups() Option {
 	return optionFunc(func(c config) config { c.noGroups = true; return c })
 }
 
-// WithPropertyFilter lets consumers select messages by SQL92 expressions, as enablePropertyFilter=true does. The
-// default is the broker's, that it refuses them.
+// WithPropertyFilter allows consumers to select messages with SQL92 expressions, like the broker's
+// setting enablePropertyFilter=true. By default the server refuses them, as a real broker does.
 func WithPropertyFilter() Option {
 	return optionFunc(func(c config) config { c.sql = true; return c })
 }
 
-// WithStateFile keeps topics, groups, messages and offsets from one server to the next: a server starts from the file if
-// it is there, and writes it when it is closed. A process that is killed leaves the file as it was.
+// WithBinaryHeaders makes the server write the headers of commands in binary form, like brokers
+// with ROCKETMQ_SERIALIZE_TYPE=ROCKETMQ in their environment. The default is JSON. The server
+// always accepts both.
+func WithBinaryHeaders() Option {
+	return optionFunc(func(c config) config { c.binary = true; return c })
+}
+
+// WithStateFile keeps topics, groups, messages and offsets in a file. A server loads the file at
+// the start if it exists, and writes it in Close. If the process is killed, the file remains
+// unchanged.
 func WithStateFile(path string) Option {
 	return optionFunc(func(c config) config { c.stateFile = path; return c })
 }
 
-// WithMemberExpiry sets how long a member stays without a heartbeat; then its connection is cut. Zero or less keeps
-// [DefaultMemberExpiry].
+// WithMemberExpiry sets the time after which a member without heartbeats is removed and its
+// connection is closed. Zero or a negative value keeps [DefaultMemberExpiry].
 func WithMemberExpiry(d time.Duration) Option {
 	return optionFunc(func(c config) config {
 		if d > 0 {
@@ -149,7 +162,8 @@ func WithMemberExpiry(d time.Duration) Option {
 	})
 }
 
-// WithLogger sets where the server reports what goes wrong. The default is [slog.Default]; nil keeps it.
+// WithLogger sets the logger for errors of the server. The default is [slog.Default], which also
+// applies if l is nil.
 func WithLogger(l *slog.Logger) Option {
 	return optionFunc(func(c config) config {
 		if l != nil {
@@ -159,8 +173,9 @@ func WithLogger(l *slog.Logger) Option {
 	})
 }
 
-// WithUnknownRequests sets a function that is told of every request that is not implemented, beside the log. It may be
-// called concurrently. RunT fails the test instead; give it a function that does nothing to allow such requests.
+// WithUnknownRequests sets a function that is called for every request that the server does not
+// implement. The server also logs these requests. The function may be called concurrently. By
+// default, RunT fails the test on such requests; pass a function that does nothing to allow them.
 func WithUnknownRequests(fn func(what string)) Option {
 	return optionFunc(func(c config) config { c.unknown = fn; return c })
 }

@@ -7,18 +7,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/internal/rmqwire"
 )
 
-// ErrClosed is returned by operations on a server that has been closed.
+// ErrClosed is returned by operations on a closed server.
 var ErrClosed = rmqwire.ErrClosed
 
-// Server is a running name server with its brokers. The embedded [Broker] is the first of them, and the only one unless
-// [WithBrokers] asks for more. All methods may be called concurrently.
+// Server is a running name server with its brokers. The embedded [Broker] is the first broker, and
+// the only one unless [WithBrokers] is used. All methods may be called concurrently.
 type Server struct {
 	*Broker
 
 	wire *rmqwire.Server
 }
 
-// Start starts a server on loopback. End it with Close.
+// Start starts a server on loopback. Call Close after use.
 func Start(opts ...Option) (*Server, error) {
 	c := newConfig(opts)
 	names := make([]string, c.brokers)
@@ -28,7 +28,7 @@ func Start(opts ...Option) (*Server, error) {
 	wire, err := rmqwire.Start(rmqwire.Options{
 		NameAddr: c.nameAddr, BrokerAddr: c.brokerAddr, BrokerNames: names, Cluster: ClusterName,
 		Queues: DefaultQueues, Delays: c.delays, Checks: c.checks, NoAutoTopics: c.noTopics, NoAutoGroups: c.noGroups,
-		PropertyFilter: c.sql, MemberExpiry: c.expiry, StateFile: c.stateFile, Logger: c.logger, Unknown: c.unknown,
+		PropertyFilter: c.sql, BinaryHeaders: c.binary, MemberExpiry: c.expiry, StateFile: c.stateFile, Logger: c.logger, Unknown: c.unknown,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("start RocketMQ: %w", err)
@@ -46,8 +46,8 @@ func Start(opts ...Option) (*Server, error) {
 	return s, nil
 }
 
-// RunT starts a server that is closed when the test ends. It fails the test on any request that the server does not
-// implement.
+// RunT starts a server for a test and closes it when the test ends. By default it fails the test on
+// every request that the server does not implement.
 func RunT(t testing.TB, opts ...Option) *Server {
 	t.Helper()
 	s, err := Start(append([]Option{
@@ -64,15 +64,16 @@ func RunT(t testing.TB, opts ...Option) *Server {
 	return s
 }
 
-// NameServerAddr returns the name server's address as host:port, which is all that clients need.
+// NameServerAddr returns the address of the name server as host:port. Clients need no other
+// address.
 func (s *Server) NameServerAddr() string { return s.wire.NameServerAddr() }
 
-// Brokers returns the brokers in the order of their names.
+// Brokers returns the brokers, sorted by name.
 func (s *Server) Brokers() []*Broker {
 	return convert(s.wire.Brokers(), func(b *rmqwire.Broker) *Broker { return &Broker{s.wire, b} })
 }
 
-// Close cuts all clients, ends every goroutine of the server, waits for them and writes the state file, if there is one;
-// the error is about that. It may be called more than once. A function given to Control must have returned before Close
-// can.
+// Close closes all connections, waits until all goroutines of the server have ended, and writes the
+// state file if there is one. It returns an error if the file cannot be written. It may be called
+// more than once. A running function of Control blocks Close until it returns.
 func (s *Server) Close() error { return s.wire.Close() }

@@ -2,17 +2,17 @@ package rocketmq
 
 import "github.com/bluegreen-go/bluegreen/devstack/internal/rmqwire"
 
-// Code is the number of a request in the protocol. [AnyRequest] stands for all.
+// Code is the code of a request in the protocol. [AnyRequest] stands for all requests.
 type Code int
 
-// The requests that tests ask for most.
+// The codes of common requests.
 const (
 	AnyRequest     Code = 0
-	Send           Code = 10  // a message
+	Send           Code = 10  // one message
 	SendBatch      Code = 320 // several messages
 	Pull           Code = 11
 	QueryOffset    Code = 14
-	CommitOffset   Code = 15 // clients send it one-way when they close
+	CommitOffset   Code = 15 // clients send it without waiting for an answer when they close
 	Route          Code = 105
 	Heartbeat      Code = 34
 	Unregister     Code = 35
@@ -26,7 +26,7 @@ const (
 	EndTransaction Code = 37
 )
 
-// String returns the protocol's name.
+// String returns the protocol's name of the request.
 func (c Code) String() string { return rmqwire.RequestName(int(c)) }
 
 // Answer codes for [Server.RefuseRequests] and [Verdict].
@@ -36,7 +36,7 @@ const (
 	NoPermission = 16
 )
 
-// Queue names a queue of a topic.
+// Queue identifies a queue of a topic.
 type Queue struct {
 	Topic string
 	ID    int
@@ -45,15 +45,15 @@ type Queue struct {
 // Message is a stored message.
 type Message struct {
 	Queue Queue
-	// Offset is its place in the queue.
+	// Offset is the position in the queue.
 	Offset int64
-	// ID is the broker's identity of the message. The client's is the property UNIQ_KEY.
+	// ID is the broker's ID of the message. The client's ID is the property UNIQ_KEY.
 	ID         string
 	Body       []byte
 	Properties map[string]string
-	// Reconsumed is how often it has been sent back.
+	// Reconsumed is the number of times that the message has been sent back.
 	Reconsumed int
-	// Born and Stored are milliseconds since 1970, by the producer's and by the server's clock.
+	// Born and Stored are milliseconds since 1970, by the clock of the producer and of the server.
 	Born, Stored int64
 }
 
@@ -63,34 +63,35 @@ type Member struct {
 	Addr     string
 }
 
-// Conn describes a client's connection to a broker or to the name server.
+// Conn describes the connection of a client to a broker or to the name server.
 type Conn struct {
-	// Broker is the broker's name; empty for a connection to the name server.
+	// Broker is the name of the broker, or empty for a connection to the name server.
 	Broker string
 	// Addr is the client's address.
 	Addr string
-	// ClientID is what its heartbeats say; empty before the first.
+	// ClientID is the ID in the client's heartbeats. It is empty before the first heartbeat.
 	ClientID string
-	// Groups are the consumer groups that it is a member of, in order.
+	// Groups contains the consumer groups in which the client is a member, sorted.
 	Groups []string
 }
 
-// Request is a request as a control function sees it. Nothing in it may be changed.
+// Request is a request that is passed to a function of [Server.Control]. It must not be changed.
 type Request struct {
 	Code Code
 	Conn Conn
-	// Fields are the parameters in the header.
+	// Fields contains the parameters of the header.
 	Fields map[string]string
 	Body   []byte
 }
 
-// Verdict is what a control function decides. The zero value lets the request pass.
+// Verdict is the decision of a function of [Server.Control]. The zero value lets the server handle
+// the request.
 type Verdict struct {
-	// Refuse answers with Code and Remark and does not apply the request.
+	// Refuse answers with Code and Remark. The request is not applied.
 	Refuse bool
 	Code   int
 	Remark string
-	// Cut cuts the connection instead; the request is not applied. A function that counts can cut after so many.
+	// Cut closes the connection instead of answering. The request is not applied.
 	Cut bool
 }
 

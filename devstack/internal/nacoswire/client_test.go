@@ -13,6 +13,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 func startT(t testing.TB, opts Options) *Server {
@@ -28,7 +30,7 @@ func startT(t testing.TB, opts Options) *Server {
 	return s
 }
 
-// rawClient speaks the protocol without the client library.
+// rawClient uses the protocol without the client library.
 type rawClient struct {
 	t      testing.TB
 	unary  nacosgrpc.RequestClient
@@ -39,8 +41,8 @@ type rawClient struct {
 	pushes []*nacosgrpc.Payload
 }
 
-// dial connects. The setup is sent with the given fields over the usual ones; nil sends no setup. With read, pushes are
-// received and collected.
+// dial connects to a server and sends the setup request, with the given fields added to the usual
+// ones. With a nil setup it sends none. If read is true, the client receives and collects pushes.
 func dial(t testing.TB, addr string, setup map[string]any, read bool) *rawClient {
 	t.Helper()
 	cc, err := grpc.NewClient(addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
@@ -67,7 +69,7 @@ func dial(t testing.TB, addr string, setup map[string]any, read bool) *rawClient
 		body := map[string]any{"clientVersion": "test", "labels": map[string]string{"module": "naming"}}
 		maps.Copy(body, setup)
 		c.send("ConnectionSetupRequest", body)
-		eventually(t, "setup", func() bool { return c.ask("HealthCheckRequest", nil)["success"] == true })
+		eventually.True(t, "setup", func() bool { return c.ask("HealthCheckRequest", nil)["success"] == true })
 	}
 	return c
 }
@@ -96,7 +98,7 @@ func (c *rawClient) send(typ string, body any) {
 	}
 }
 
-// ask returns the answer's fields and its type under "type".
+// ask returns the fields of the answer. The field "type" contains the type of the answer.
 func (c *rawClient) ask(typ string, body map[string]any) map[string]any {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
@@ -159,7 +161,7 @@ func (c *rawClient) pushed(typ string) []*nacosgrpc.Payload {
 	return found
 }
 
-// shown returns the hosts of each naming push, and their reference times.
+// shown returns the hosts of each naming push and their reference times.
 func (c *rawClient) shown() (lists [][]model.Instance, refs []uint64) {
 	c.t.Helper()
 	for _, p := range c.pushed("NotifySubscriberRequest") {
@@ -174,7 +176,7 @@ func (c *rawClient) shown() (lists [][]model.Instance, refs []uint64) {
 	return lists, refs
 }
 
-// sees returns the hosts of the newest naming push; ok is false if there was none.
+// sees returns the hosts of the newest naming push. ok is false if there was none.
 func (c *rawClient) sees() (hosts []model.Instance, ok bool) {
 	c.t.Helper()
 	all := c.pushed("NotifySubscriberRequest")
@@ -188,20 +190,6 @@ func (c *rawClient) sees() (hosts []model.Instance, ok bool) {
 		c.t.Fatal(err)
 	}
 	return push.ServiceInfo.Hosts, true
-}
-
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	deadline := time.After(time.Minute) // only hangs take that long
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("%s: not after a minute", what)
-		}
-	}
 }
 
 func host(port uint64, enabled bool, weight float64) model.Instance {

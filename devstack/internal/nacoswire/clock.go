@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// clock is the server's own clock: the machine's, moved by an offset that a test may step.
+// clock is the server's own clock: the machine's clock plus an offset that tests can change.
 type clock struct{ offset atomic.Int64 }
 
 func (c *clock) now() time.Time { return time.Now().Add(time.Duration(c.offset.Load())) }

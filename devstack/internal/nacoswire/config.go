@@ -29,14 +29,14 @@ type Config struct {
 	id       int
 }
 
-// configStore holds the configs and who listens to them.
+// configStore contains the configs and their listeners.
 type configStore struct {
 	clock *clock
 
 	mu        sync.Mutex
 	nextID    int
 	items     map[ConfigKey]*Config
-	listeners map[ConfigKey]map[*conn]string // the namespace as the client spells it
+	listeners map[ConfigKey]map[*conn]string // the value is the namespace as the client wrote it
 }
 
 func newConfigStore(c *clock) *configStore {
@@ -57,8 +57,9 @@ func (s *configStore) get(k ConfigKey) (Config, bool) {
 	return Config{}, false
 }
 
-// publish stores c.Content. A casMD5 that is not empty must be the md5 of what is stored; as on Nacos it is not looked at
-// if nothing is stored, so an md5 that cannot occur means "create, never replace".
+// publish stores c.Content. If a config exists and casMD5 is not empty, casMD5 must be the MD5 of
+// the stored content. As in Nacos, casMD5 is ignored if no config exists, so an impossible MD5
+// means "create, never replace".
 func (s *configStore) publish(c Config, casMD5 string) error {
 	if !validName(c.Key.DataID) || !validName(c.Key.Group) {
 		return errBadName
@@ -99,7 +100,8 @@ func (s *configStore) announceLocked(k ConfigKey) {
 	}
 }
 
-// listen registers c for the config and reports whether the client's md5 ("" for an absent config) is out of date.
+// listen registers c as a listener of the config. It reports whether the client's content is
+// outdated, by its MD5 ("" if the client has no content).
 func (s *configStore) listen(c *conn, k ConfigKey, tenant, md5 string) (changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -129,7 +131,7 @@ func (s *configStore) dropLocked(c *conn, k ConfigKey) {
 	}
 }
 
-// forget removes every listener of a connection that is gone.
+// forget removes a closed connection from all listeners.
 func (s *configStore) forget(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,7 +140,8 @@ func (s *configStore) forget(c *conn) {
 	}
 }
 
-// configQuery selects configs. Empty fields match all; with blur an asterisk stands for any text.
+// configQuery selects configs. Empty fields match all values. If blur is true, an asterisk matches
+// any text.
 type configQuery struct {
 	namespace, group, dataID string
 	blur                     bool
@@ -155,7 +158,7 @@ func (q configQuery) matchText(pattern, s string) bool {
 	if !q.blur || !strings.Contains(pattern, "*") {
 		return false
 	}
-	matched, err := path.Match(pattern, s) // names hold no slash, so an asterisk matches any text
+	matched, err := path.Match(pattern, s) // names contain no slash, so an asterisk matches any text
 	return err == nil && matched
 }
 

@@ -12,30 +12,32 @@ import (
 
 // Conn describes a client's gRPC connection.
 type Conn struct {
-	// ID is the connection id handed out at the server check.
+	// ID is the connection ID that the server assigns at the server check.
 	ID string
-	// RemoteAddr is the client's end of the connection.
+	// RemoteAddr is the client's address.
 	RemoteAddr string
-	// App is the application name among the labels, "" if the client sent none.
+	// App is the application name from the labels, or "" if the client sent none.
 	App string
-	// Version and Namespace are what the client said of itself.
+	// Version and Namespace are reported by the client.
 	Version, Namespace string
-	// Labels are all labels of the connection.
+	// Labels contains all labels of the connection.
 	Labels map[string]string
-	// Published lists the services that the connection has published or, when a write is being judged, is about to.
+	// Published contains the services that the connection has registered. During the check of a
+	// write, it also contains the service to be written.
 	Published []ServiceKey
-	// Subscribed lists the services that the connection watches.
+	// Subscribed contains the services that the connection watches.
 	Subscribed []ServiceKey
 }
 
-// conn is the server's side of one transport. A client has one for naming and one or more for configs.
+// conn is the server's state of a connection. A client has one connection for naming and one or
+// more for configs.
 type conn struct {
 	id     string
 	remote string
-	gone   atomic.Bool   // set once; nothing is stored for the connection afterwards
+	gone   atomic.Bool   // set once; no data is stored for the connection afterwards
 	wake   chan struct{} // capacity 1
-	active atomic.Int64  // when the client last said anything, unix nanoseconds
-	probed atomic.Int64  // when it was asked whether it is alive; zero: not asked
+	active atomic.Int64  // time of the client's last message, in unix nanoseconds
+	probed atomic.Int64  // time of the server's request for a sign of life; zero: none is pending
 
 	mu       sync.Mutex
 	ready    bool // the setup request has arrived
@@ -43,9 +45,9 @@ type conn struct {
 	version  string
 	tenant   string
 	labels   map[string]string
-	services map[ServiceKey]struct{} // services to be pushed
-	configs  map[ConfigKey]string    // configs to be announced, with the client's spelling of the namespace
-	outbox   []*nacosgrpc.Payload    // messages to be sent as they are
+	services map[ServiceKey]struct{} // services with a pending push
+	configs  map[ConfigKey]string    // configs with a pending notification, with the namespace as the client wrote it
+	outbox   []*nacosgrpc.Payload    // other messages to send
 }
 
 func newConn(id, remote string) *conn {
@@ -57,7 +59,7 @@ func newConn(id, remote string) *conn {
 	return c
 }
 
-// touch notes that the client is alive.
+// touch records that the client is alive.
 func (c *conn) touch() { c.active.Store(time.Now().UnixNano()) }
 
 func (c *conn) lastActive() time.Time { return time.Unix(0, c.active.Load()) }
@@ -90,14 +92,14 @@ func (c *conn) post(p *nacosgrpc.Payload) {
 	c.signal()
 }
 
-// work is what a writer takes away in one go.
+// work contains the messages and pushes that a writer sends in one round.
 type work struct {
 	outbox   []*nacosgrpc.Payload
 	services []ServiceKey
 	configs  map[ConfigKey]string
 }
 
-// take empties what is to be sent; with hold, the announcements stay.
+// take returns and clears the pending work. If hold is true, the pushes remain pending.
 func (c *conn) take(hold bool) work {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -118,7 +120,8 @@ func (c *conn) isReady() bool {
 	return c.ready && !c.gone.Load()
 }
 
-// describe returns the connection's own description; what it publishes and watches is the naming store's to add.
+// describe returns the description without the published and subscribed services, which the naming
+// store adds.
 func (c *conn) describe() Conn {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,14 +1,18 @@
-// Package nacoswire is the engine of the development Nacos: a small in-memory server that speaks the gRPC protocol of
-// Nacos 2 and 3 and the part of the HTTP API that clients, the console and curl need.
+// Package nacoswire implements the in-memory Nacos server of devstack. It supports the gRPC
+// protocol of Nacos 2 and 3, and the part of the HTTP API that clients, the console and curl need.
 //
-// It keeps what a single Nacos node keeps, with the rules that clients can observe:
+// It behaves like a single Nacos node as far as clients can observe it:
 //
-//   - one publication per connection and service, gone with the connection;
-//   - disabled instances are left out of every answer and push to subscribers;
-//   - edits made at the console lie over what the owner registers and outlive it for a minute;
-//   - changes of one service are merged for the push delay, and the reference time of its pushes strictly grows;
-//   - configs are compared and swapped by md5, and a listener is told of a change but never given the content.
+//   - A connection has one publication for each service, which ends with the connection.
+//   - Queries and pushes omit disabled instances.
+//   - Console edits override the owner's values and are kept for a minute after the instance is
+//     gone.
+//   - Changes of a service are merged during the push delay. The reference time of its pushes is
+//     strictly increasing.
+//   - Configs support compare-and-set by MD5. Listeners are notified of a change, but do not
+//     receive the content.
 //
-// Lock order: the lifecycle lock, then a store's lock, then a connection's lock. Nothing is sent while a store's lock is
-// held: a change marks the connections concerned, and each connection's own writer renders the newest state and sends it.
+// Lock order: the lifecycle lock, the lock of a store, the lock of a connection. Nothing is sent
+// while the lock of a store is held: a change only marks the connections, and the writer of each
+// connection encodes and sends the newest state.
 package nacoswire

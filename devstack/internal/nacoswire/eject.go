@@ -2,14 +2,16 @@ package nacoswire
 
 import "time"
 
-// A client that has been silent for idleAfter is asked whether it is alive, and removed if it has said nothing more by
-// answerWithin later. Living clients send a health check every five seconds.
+// After a silence of idleAfter, the server sends a request to the client. If the client sends
+// nothing within answerWithin, it is removed. A working client sends a health check every five
+// seconds.
 const (
 	idleAfter    = 20 * time.Second
 	answerWithin = 5 * time.Second
 )
 
-// ejector removes the clients whose transport stands but who do not answer any more, such as stopped processes.
+// ejector removes clients that no longer answer although their transport is open, such as suspended
+// processes.
 func (s *Server) ejector() {
 	defer s.running.Done()
 	tick := time.NewTicker(max(s.opts.IdleAfter/10, time.Millisecond))

@@ -2,34 +2,42 @@ package nacoswire
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 )
 
-// Request is a unary request as a control function sees it.
+// Request is a unary request that is passed to a control function.
 type Request struct {
 	// Type is the protocol's name of the request, such as InstanceRequest.
 	Type string
-	// Conn is the connection that it came on.
+	// Conn is the connection on which the request arrived.
 	Conn Conn
 	// Body is the JSON of the request. It must not be changed.
 	Body []byte
 }
 
-// ControlFunc decides on a request before the server does.
+// ErrForbidden makes the server answer as Nacos does for a user without permission: with the answer
+// type of the request, code 403 and no other content.
+var ErrForbidden = errors.New("authorization failed")
+
+const codeForbidden = 403
+
+// ControlFunc is called for a request before the server handles it.
 type ControlFunc func(Request) (handled bool, err error)
 
-// faults holds what a test has asked to go wrong. The empty request type stands for all types.
+// faults contains the faults that a test has requested. The empty request type stands for all
+// types.
 type faults struct {
 	mu       sync.Mutex
 	stall    map[string]time.Duration
-	stallEnd chan struct{} // closed when a stall is changed, so that waiting answers look again
+	stallEnd chan struct{} // closed when a stall changes, to wake waiting answers
 	fail     map[string]int
 	controls map[string]ControlFunc
-	lose     int // pushes still to be lost; negative: all
+	lose     int // number of pushes to drop; negative: all
 	exclude  []func(Conn) bool
-	hold     func(Conn) bool // whose pushes wait; nil: nobody's
+	hold     func(Conn) bool // selects the connections without pushes; nil: none
 }
 
 func newFaults() *faults {
@@ -57,7 +65,8 @@ func (f *faults) stallOf(typ string) (time.Duration, <-chan struct{}) {
 	return max(f.stall[typ], f.stall[""]), f.stallEnd
 }
 
-// stalled holds an answer back for as long as the test wants, at most until the call or the server ends.
+// stalled delays an answer for the requested time, but not beyond the end of the call or of the
+// server.
 func (f *faults) stalled(call, server context.Context, typ string) error {
 	begin := time.Now()
 	for {
@@ -125,7 +134,7 @@ func (f *faults) setLose(n int) {
 	f.lose = n
 }
 
-// losePush reports whether the push at hand is to be lost.
+// losePush reports whether to drop the current push.
 func (f *faults) losePush() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

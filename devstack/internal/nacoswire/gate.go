@@ -9,10 +9,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
 )
 
-// grpcOffset is the distance of the gRPC port from the HTTP port. Clients built by dubbo-go cannot be told another one.
+// grpcOffset is the difference between the gRPC port and the HTTP port. Clients that dubbo-go
+// creates do not support another one.
 const grpcOffset = 1000
 
-// gate is a listener that can turn connections away and cut those that it has accepted, while it keeps its port.
+// gate is a listener that can refuse new connections and close accepted ones while it keeps its
+// port.
 type gate struct {
 	net.Listener
 
@@ -30,7 +32,7 @@ type gatedConn struct {
 
 func newGate(l net.Listener) *gate { return &gate{Listener: l, conns: map[string]*gatedConn{}} }
 
-// Accept returns the next connection that the gate lets in.
+// Accept returns the next connection that is not refused.
 func (g *gate) Accept() (net.Conn, error) {
 	for {
 		c, err := g.Listener.Accept()
@@ -55,14 +57,15 @@ func (g *gate) admit(c net.Conn) *gatedConn {
 	return gc
 }
 
-// refuse turns new connections away until it is called with false.
+// refuse refuses new connections while on is true.
 func (g *gate) refuse(on bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.closed = on
 }
 
-// cut resets the connections from the given remote address, or all of them if remote is empty.
+// cut resets the connections from the given remote address. An empty address stands for all
+// connections.
 func (g *gate) cut(remote string) {
 	g.mu.Lock()
 	var victims []*gatedConn
@@ -78,7 +81,7 @@ func (g *gate) cut(remote string) {
 	}
 }
 
-// Close closes the connection once and forgets it.
+// Close closes the connection once and removes it from the gate.
 func (c *gatedConn) Close() error {
 	c.once.Do(func() {
 		c.gate.mu.Lock()
@@ -92,7 +95,7 @@ func (c *gatedConn) Close() error {
 	return c.err
 }
 
-// reset closes a connection as a killed server would.
+// reset closes a connection as if the server was killed.
 func reset(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0)
@@ -100,7 +103,8 @@ func reset(c net.Conn) {
 	_ = c.Close()
 }
 
-// listenPair opens the HTTP and the gRPC listener. An empty address asks for any free pair on loopback.
+// listenPair opens the HTTP and the gRPC listener. An empty address selects any free pair of ports
+// on loopback.
 func listenPair(addr string) (httpGate, grpcGate *gate, err error) {
 	if addr != "" {
 		return listenAt(addr)

@@ -5,11 +5,11 @@ import (
 	"net/http"
 )
 
-// Version is what the server says of itself where Nacos names its version.
+// Version is the version that the server reports.
 const Version = "dev-embedded"
 
-// routes returns the HTTP API. What is not listed is answered with 501 and
-// reported: the server never pretends.
+// routes returns the handler of the HTTP API. Other paths are reported as unknown requests and
+// answered with status 501.
 func (s *Server) routes() http.Handler {
 	mux := http.NewServeMux()
 	for pattern, h := range map[string]http.HandlerFunc{
@@ -18,11 +18,12 @@ func (s *Server) routes() http.Handler {
 		"DELETE /nacos/v1/cs/configs":        s.httpRemove,
 		"GET /nacos/v3/admin/cs/config/list": s.httpConfigList,
 
-		"PUT /nacos/v1/ns/instance":            s.httpEdit,
+		"PUT /nacos/v1/ns/instance":            s.httpGone,
 		"GET /nacos/v1/ns/instance/list":       s.httpInstances,
 		"GET /nacos/v1/ns/service/list":        s.httpServices,
 		"PUT /nacos/v3/admin/ns/instance":      s.httpAdminEdit,
 		"GET /nacos/v3/admin/ns/instance/list": s.httpAdminInstances,
+		"GET /nacos/v3/admin/ns/service":       s.httpAdminService,
 
 		"POST /nacos/v1/auth/login":       s.httpLogin,
 		"POST /nacos/v1/auth/users/login": s.httpLogin,
@@ -48,7 +49,7 @@ func (s *Server) routes() http.Handler {
 	} {
 		mux.HandleFunc(pattern, h)
 	}
-	mux.HandleFunc("/", http.NotFound) // outside the context path Nacos has nothing
+	mux.HandleFunc("/", http.NotFound) // as in Nacos, there is nothing outside of the context path
 	mux.HandleFunc("/nacos/", func(w http.ResponseWriter, r *http.Request) {
 		s.unknown("HTTP " + r.Method + " " + r.URL.Path)
 		http.Error(w, "not implemented in the embedded server", http.StatusNotImplemented)
@@ -56,7 +57,7 @@ func (s *Server) routes() http.Handler {
 	return http.MaxBytesHandler(mux, maxMessage)
 }
 
-// result is the envelope of the v3 API.
+// result is the envelope of answers in the v3 API.
 type result struct {
 	Code    int    `json:"code"`
 	Message string `json:"message"`
@@ -65,10 +66,23 @@ type result struct {
 
 // Codes of the v3 API.
 const (
-	adminNotFound = 20004
-	adminInvalid  = 10000
-	adminConflict = 30000
+	adminNotFound    = 20004
+	adminInvalid     = 10000
+	adminConflict    = 20005
+	adminServerError = 30000 // also for a service or a cluster without instances
+	adminNoService   = 21008
+	adminWeight      = 21001
+	adminInstance    = 21004
 )
+
+// httpGone answers requests that exist only in the newer API. Nacos 3 answers in the same way,
+// unless it is configured to support older clients.
+func (s *Server) httpGone(w http.ResponseWriter, r *http.Request) {
+	writeJSON(w, http.StatusGone, map[string]any{
+		"timestamp": s.clock.now().UTC().Format("2006-01-02T15:04:05.000Z07:00"), "status": http.StatusGone,
+		"error": http.StatusText(http.StatusGone), "path": r.URL.Path,
+	})
+}
 
 func ok(w http.ResponseWriter, _ *http.Request) { text(w, "OK") }
 
@@ -90,10 +104,10 @@ func adminError(w http.ResponseWriter, status, code int, err error) {
 func writeJSON(w http.ResponseWriter, status int, v any) {
 	w.Header().Set("Content-Type", "application/json; charset=utf-8")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(v) // the client has gone if it fails
+	_ = json.NewEncoder(w).Encode(v) // an error means that the client has disconnected
 }
 
-// httpLogin lets everyone in: there is no access control.
+// httpLogin accepts every login, because there is no access control.
 func (s *Server) httpLogin(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, http.StatusOK, map[string]any{
 		"accessToken": Version, "tokenTtl": 18_000, "globalAdmin": true, "username": r.FormValue("username"),
@@ -113,12 +127,17 @@ func (s *Server) httpState(w http.ResponseWriter, _ *http.Request) {
 
 func (s *Server) httpAdminState(w http.ResponseWriter, _ *http.Request) { admin(w, s.state()) }
 
-func (s *Server) metrics() map[string]any {
-	return map[string]any{"status": "UP", "connectionBasedClientCount": len(s.Clients())}
+// metrics returns the metrics. They contain numbers only if the request asks for them.
+func (s *Server) metrics(r *http.Request) map[string]any {
+	m := map[string]any{"status": "UP"}
+	if r.FormValue("onlyStatus") == "false" {
+		m["connectionBasedClientCount"] = len(s.Clients())
+	}
+	return m
 }
 
-func (s *Server) httpMetrics(w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, s.metrics())
+func (s *Server) httpMetrics(w http.ResponseWriter, r *http.Request) {
+	writeJSON(w, http.StatusOK, s.metrics(r))
 }
 
-func (s *Server) httpAdminMetrics(w http.ResponseWriter, _ *http.Request) { admin(w, s.metrics()) }
+func (s *Server) httpAdminMetrics(w http.ResponseWriter, r *http.Request) { admin(w, s.metrics(r)) }

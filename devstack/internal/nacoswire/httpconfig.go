@@ -8,17 +8,27 @@ import (
 
 // configItem is a config in a search result.
 type configItem struct {
-	ID          int    `json:"id"`
-	DataID      string `json:"dataId"`
-	Group       string `json:"group"`
-	GroupName   string `json:"groupName"`
-	Content     string `json:"content"`
-	MD5         string `json:"md5"`
-	Tenant      string `json:"tenant"`
+	ID          string `json:"id"`
 	NamespaceID string `json:"namespaceId"`
-	AppName     string `json:"appName"`
+	GroupName   string `json:"groupName"`
+	DataID      string `json:"dataId"`
+	MD5         string `json:"md5"`
 	Type        string `json:"type"`
-	ModifyTime  int64  `json:"modifyTime"`
+	AppName     string `json:"appName"`
+	CreateTime  int64  `json:"createTime"` // always 0 in a search result
+	ModifyTime  int64  `json:"modifyTime"` // always 0 in a search result
+}
+
+// configDetail is the answer to a query for one config.
+type configDetail struct {
+	configItem
+
+	Content          string  `json:"content"`
+	Desc             *string `json:"desc"`
+	EncryptedDataKey string  `json:"encryptedDataKey"`
+	CreateUser       *string `json:"createUser"`
+	CreateIP         string  `json:"createIp"`
+	ConfigTags       *string `json:"configTags"`
 }
 
 // configPage is a page of a search result.
@@ -31,13 +41,19 @@ type configPage struct {
 
 func newConfigItem(c Config) configItem {
 	return configItem{
-		ID: c.id, DataID: c.Key.DataID, Group: c.Key.Group, GroupName: c.Key.Group, Content: c.Content, MD5: c.MD5,
-		Tenant: spelledNamespace(c.Key.Namespace), NamespaceID: c.Key.Namespace, AppName: c.App, Type: c.Type,
-		ModifyTime: millis(c.Modified),
+		ID: strconv.Itoa(c.id), NamespaceID: c.Key.Namespace, GroupName: c.Key.Group, DataID: c.Key.DataID,
+		MD5: c.MD5, Type: c.Type, AppName: c.App,
 	}
 }
 
-// first returns the first of the named parameters that is set: the API versions name the same thing differently.
+func newConfigDetail(c Config) configDetail {
+	d := configDetail{configItem: newConfigItem(c), Content: c.Content, CreateIP: "127.0.0.1"}
+	d.CreateTime, d.ModifyTime = millis(c.Modified), millis(c.Modified)
+	return d
+}
+
+// first returns the first non-empty parameter. The names of a parameter differ between versions of
+// the API.
 func first(r *http.Request, names ...string) string {
 	for _, name := range names {
 		if v := r.FormValue(name); v != "" {
@@ -74,10 +90,11 @@ func (s *Server) searchPage(r *http.Request) configPage {
 	return p
 }
 
-// httpConfigs searches if asked to, else it returns one config's content.
+// httpConfigs returns the content of a config. It does not support searches, which Nacos 3 offers
+// only in its newer API.
 func (s *Server) httpConfigs(w http.ResponseWriter, r *http.Request) {
 	if r.FormValue("search") != "" {
-		writeJSON(w, http.StatusOK, s.searchPage(r))
+		s.httpGone(w, r)
 		return
 	}
 	c, ok := s.configs.get(configKeyOf(r))
@@ -98,7 +115,7 @@ func (s *Server) publishForm(r *http.Request) error {
 	}
 	return s.configs.publish(Config{
 		Key: configKeyOf(r), Content: content, Type: contentType(r.FormValue("type")), App: r.FormValue("appName"),
-	}, first(r, "casMd5"))
+	}, r.Header.Get("casMd5"))
 }
 
 func (s *Server) httpPublish(w http.ResponseWriter, r *http.Request) {
@@ -120,16 +137,16 @@ func (s *Server) httpRemove(w http.ResponseWriter, r *http.Request) {
 func (s *Server) httpAdminConfig(w http.ResponseWriter, r *http.Request) {
 	c, ok := s.configs.get(configKeyOf(r))
 	if !ok {
-		adminError(w, http.StatusNotFound, adminNotFound, errNoConfig)
+		writeJSON(w, http.StatusNotFound, result{Code: adminNotFound, Message: "resource not found", Data: "Config not exist, please publish Config first."})
 		return
 	}
-	admin(w, newConfigItem(c))
+	admin(w, newConfigDetail(c))
 }
 
 func (s *Server) httpAdminPublish(w http.ResponseWriter, r *http.Request) {
 	switch err := s.publishForm(r); {
 	case errors.Is(err, errCAS):
-		adminError(w, http.StatusInternalServerError, adminConflict, err)
+		writeJSON(w, http.StatusInternalServerError, result{Code: adminConflict, Message: "resource conflict", Data: err.Error()})
 	case err != nil:
 		adminError(w, http.StatusBadRequest, adminInvalid, err)
 	default:

@@ -1,24 +1,29 @@
 package nacoswire
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 )
 
-// maxWeight is the largest weight that the HTTP API accepts; clients may register more.
+// maxWeight is the maximum weight in the HTTP API. Clients may register higher ones.
 const maxWeight = 10_000
+
+var errWeight = errors.New("instance format invalid: The weights range from 0.0 to 10000.0")
 
 func serviceKeyOf(r *http.Request) ServiceKey {
 	return NewServiceKey(r.FormValue("namespaceId"), r.FormValue("groupName"), r.FormValue("serviceName"))
 }
 
-// edit is the console's update of an instance. As on Nacos it sets weight, enabled and metadata together: what is not
-// given takes its default, and clients' values of the first two are not looked at any more.
+// edit applies an edit of the console to an instance. As in Nacos, it sets weight, enabled and
+// metadata together: missing parameters get their defaults, and later values of the owner for
+// weight and enabled are ignored.
 func (s *Server) edit(r *http.Request) error {
 	if err := r.ParseForm(); err != nil {
 		return fmt.Errorf("parameters: %w", err)
@@ -30,7 +35,7 @@ func (s *Server) edit(r *http.Request) error {
 	o := &overlay{weight: 1, enabled: true, metadata: map[string]string{}}
 	if v := r.FormValue("weight"); v != "" {
 		if o.weight, err = strconv.ParseFloat(v, 64); err != nil || o.weight < 0 || o.weight > maxWeight {
-			return fmt.Errorf("weight %q is not between 0 and %d", v, maxWeight)
+			return errWeight
 		}
 	}
 	if v := first(r, "enabled", "enable"); v != "" {
@@ -47,21 +52,14 @@ func (s *Server) edit(r *http.Request) error {
 	return s.naming.replaceOverlay(serviceKeyOf(r), overlayKey(r.FormValue("ip"), port, cluster), o)
 }
 
-func (s *Server) httpEdit(w http.ResponseWriter, r *http.Request) {
-	switch err := s.edit(r); {
-	case errors.Is(err, errNoService):
-		http.Error(w, err.Error(), http.StatusInternalServerError)
-	case err != nil:
-		http.Error(w, err.Error(), http.StatusBadRequest)
-	default:
-		text(w, "ok")
-	}
-}
-
 func (s *Server) httpAdminEdit(w http.ResponseWriter, r *http.Request) {
 	switch err := s.edit(r); {
 	case errors.Is(err, errNoService):
-		adminError(w, http.StatusNotFound, adminNotFound, err)
+		k := serviceKeyOf(r)
+		data := fmt.Sprintf("service not found, namespace: %s, service: Service{namespace='%s', group='%s', name='%s', ephemeral=true, revision=0}", k.Namespace, k.Namespace, k.Group, k.Name)
+		writeJSON(w, http.StatusBadRequest, result{Code: adminInstance, Message: "instance error", Data: data})
+	case errors.Is(err, errWeight):
+		writeJSON(w, http.StatusBadRequest, result{Code: adminWeight, Message: "weight error", Data: err.Error()})
 	case err != nil:
 		adminError(w, http.StatusBadRequest, adminInvalid, err)
 	default:
@@ -69,21 +67,48 @@ func (s *Server) httpAdminEdit(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// httpInstances shows what subscribers see.
+// httpInstances returns the instances that subscribers see.
 func (s *Server) httpInstances(w http.ResponseWriter, r *http.Request) {
 	healthyOnly := r.FormValue("healthyOnly") == "true"
 	info := s.naming.query(serviceKeyOf(r), r.FormValue("clusters"), healthyOnly)
-	info.Name = info.GroupName + groupSeparator + info.Name // the form of the v1 API
+	info.Name = info.GroupName + groupSeparator + info.Name // the format of the v1 API
 	writeJSON(w, http.StatusOK, info)
 }
 
-// httpAdminInstances shows all instances, also the disabled ones.
+// httpAdminInstances returns all instances of one cluster, including disabled ones. Without a
+// cluster in the request, it uses DEFAULT, as Nacos 3 does.
 func (s *Server) httpAdminInstances(w http.ResponseWriter, r *http.Request) {
-	all := s.naming.instances(serviceKeyOf(r))
-	if all == nil {
-		all = []model.Instance{}
+	k, cluster := serviceKeyOf(r), cmp.Or(r.FormValue("clusterName"), defaultCluster)
+	if s.naming.instances(k) == nil {
+		writeJSON(w, http.StatusNotFound, result{Code: adminServerError, Message: "server error", Data: "service " + k.grouped() + " is not found!"})
+		return
+	}
+	all := slices.DeleteFunc(s.naming.instances(k), func(in model.Instance) bool { return in.ClusterName != cluster })
+	if len(all) == 0 {
+		writeJSON(w, http.StatusNotFound, result{Code: adminServerError, Message: "server error", Data: "cluster " + cluster + " is not found!"})
+		return
 	}
 	admin(w, all)
+}
+
+// httpAdminService returns the description of a service and its clusters.
+func (s *Server) httpAdminService(w http.ResponseWriter, r *http.Request) {
+	k := serviceKeyOf(r)
+	all := s.naming.instances(k)
+	if all == nil {
+		text := "service not found, namespace: " + k.Namespace + ", serviceName: " + k.grouped()
+		writeJSON(w, http.StatusBadRequest, result{Code: adminNoService, Message: "service not exist", Data: text})
+		return
+	}
+	clusters := map[string]any{}
+	for _, in := range all {
+		clusters[in.ClusterName] = map[string]any{"clusterName": in.ClusterName, "metadata": map[string]string{}}
+	}
+	admin(w, map[string]any{
+		"namespaceId": k.Namespace, "groupName": k.Group, "serviceName": k.Name, "ephemeral": true, "clusterMap": clusters,
+		"metadata": map[string]string{}, "protectThreshold": 0,
+		"selector": map[string]string{"type": "none", "contextType": "NONE"},
+	})
 }
 
 func (s *Server) httpServices(w http.ResponseWriter, r *http.Request) {
@@ -100,9 +125,20 @@ func (s *Server) httpAdminServices(w http.ResponseWriter, r *http.Request) {
 	group := first(r, "groupNameParam", "groupName")
 	names := s.naming.names(r.FormValue("namespaceId"), group)
 	no, size := number(r, "pageNo", 1), number(r, "pageSize", 100)
-	items := []map[string]string{}
+	items := []map[string]any{}
 	for _, name := range page(names, no, size) {
-		items = append(items, map[string]string{"name": name, "groupName": normalGroup(group)})
+		all := s.naming.instances(NewServiceKey(r.FormValue("namespaceId"), group, name))
+		clusters, healthy := map[string]bool{}, 0
+		for _, in := range all {
+			clusters[in.ClusterName] = true
+			if in.Healthy {
+				healthy++
+			}
+		}
+		items = append(items, map[string]any{
+			"name": name, "groupName": normalGroup(group), "clusterCount": len(clusters), "ipCount": len(all),
+			"healthyInstanceCount": healthy, "triggerFlag": "false",
+		})
 	}
 	admin(w, map[string]any{
 		"totalCount": len(names), "pageNumber": no, "pagesAvailable": (len(names) + size - 1) / size, "pageItems": items,

@@ -14,10 +14,10 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 )
 
-// overlayLife is how long a console edit is remembered after its instance has gone.
+// overlayLife is the time for which a console edit is kept after its instance is gone.
 const overlayLife = 60 * time.Second
 
-// What Nacos reports of the heartbeats of instances that name no interval, in milliseconds.
+// Heartbeat values in milliseconds that Nacos reports for instances without their own values.
 const (
 	beatInterval = 5_000
 	beatTimeout  = 15_000
@@ -29,19 +29,21 @@ var (
 	errNoInstance = errors.New("instance not found")
 )
 
-// Overlay is an edit made at the console. A nil field keeps the value in force, which is the console's from then on.
+// Overlay is an edit made in the console. A nil field keeps the current value. Later values of the
+// owner for weight and enabled are ignored in any case.
 type Overlay struct {
 	Weight   *float64
 	Enabled  *bool
 	Metadata map[string]string
 }
 
-// overlay is a stored edit. It lies above what the owner registers: weight and enabled win, metadata keys win one by one.
+// overlay is a stored console edit. It overrides the owner's weight, enabled and individual
+// metadata keys.
 type overlay struct {
 	weight   float64
 	enabled  bool
 	metadata map[string]string
-	absent   time.Time // since when there is no such instance; zero: there is one
+	absent   time.Time // time of the last deregistration of such an instance; zero: none, or it was registered again
 }
 
 func overlayKey(ip string, port uint64, cluster string) string {
@@ -51,31 +53,36 @@ func overlayKey(ip string, port uint64, cluster string) string {
 	return net.JoinHostPort(ip, strconv.FormatUint(port, 10)) + "#" + cluster
 }
 
-// expireOverlaysLocked starts, stops and ends the life of edits whose instances are not registered.
-func (s *namingStore) expireOverlaysLocked(svc *service) {
-	if len(svc.overlays) == 0 {
+// markOverlaysLocked records that the instances of a publication were registered or deregistered.
+// As in Nacos, this considers only instances that were registered individually: a batch neither
+// ends an edit nor keeps it.
+func (s *namingStore) markOverlaysLocked(svc *service, p *publication, present bool) {
+	if p.batch {
 		return
 	}
-	now := s.clock.now()
-	present := map[string]bool{}
-	for _, p := range svc.pubs {
-		for _, in := range p.instances {
-			present[overlayKey(in.Ip, in.Port, in.ClusterName)] = true
-		}
-	}
-	for key, o := range svc.overlays {
+	for _, in := range p.instances {
+		o := svc.overlays[overlayKey(in.Ip, in.Port, in.ClusterName)]
 		switch {
-		case !o.absent.IsZero() && now.Sub(o.absent) > overlayLife:
-			delete(svc.overlays, key)
-		case present[key]:
+		case o == nil:
+		case present:
 			o.absent = time.Time{}
-		case o.absent.IsZero():
-			o.absent = now
+		default:
+			o.absent = s.clock.now()
 		}
 	}
 }
 
-// effective returns all instances with the edits applied. Equal records of two connections are one, unequal ones are two.
+// expireOverlaysLocked removes the edits whose instances have been gone for longer than
+// overlayLife.
+func (s *namingStore) expireOverlaysLocked(svc *service) {
+	now := s.clock.now()
+	maps.DeleteFunc(svc.overlays, func(_ string, o *overlay) bool {
+		return !o.absent.IsZero() && now.Sub(o.absent) > overlayLife
+	})
+}
+
+// effective returns all instances with the console edits applied. Equal records from two
+// connections count as one instance.
 func (v *service) effective() []model.Instance {
 	all := make([]model.Instance, 0, len(v.pubs))
 	for _, p := range v.pubs {
@@ -93,11 +100,13 @@ func (v *service) effective() []model.Instance {
 }
 
 func (v *service) complete(in model.Instance) model.Instance {
+	in.ServiceName = v.key.grouped()
+	if in.InstanceId == "" { // with the cluster as the client sent it, which may be empty
+		in.InstanceId = fmt.Sprintf("%s#%d#%s#%s", in.Ip, in.Port, in.ClusterName, in.ServiceName)
+	}
 	if in.ClusterName == "" {
 		in.ClusterName = defaultCluster
 	}
-	in.ServiceName = v.key.grouped()
-	in.InstanceId = fmt.Sprintf("%s#%d#%s#%s", in.Ip, in.Port, in.ClusterName, in.ServiceName)
 	in.InstanceHeartBeatInterval, in.InstanceHeartBeatTimeOut, in.IpDeleteTimeout = beatInterval, beatTimeout, beatDelete
 	metadata := map[string]string{}
 	maps.Copy(metadata, in.Metadata)
@@ -109,8 +118,8 @@ func (v *service) complete(in model.Instance) model.Instance {
 	return in
 }
 
-// info is the service as subscribers see it. Its hosts share their metadata with the store, which never changes a list
-// once it is made; they are to be encoded, not handed out.
+// info returns the service as subscribers see it. Its hosts share their metadata with the store, so
+// callers must only encode them. The store never changes an existing list.
 func (v *service) info(clusters string, healthyOnly bool) model.Service {
 	hosts := make([]model.Instance, 0, len(v.visible))
 	for _, in := range v.visible {
@@ -124,7 +133,7 @@ func (v *service) info(clusters string, healthyOnly bool) model.Service {
 	}
 }
 
-// edit applies a console edit to an instance that is registered.
+// edit applies a console edit to a registered instance.
 func (s *namingStore) edit(k ServiceKey, ip string, port uint64, cluster string, o Overlay) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -140,6 +149,7 @@ func (s *namingStore) edit(k ServiceKey, ip string, port uint64, cluster string,
 	next := &overlay{weight: svc.all[i].Weight, enabled: svc.all[i].Enable, metadata: map[string]string{}}
 	if old, ok := svc.overlays[key]; ok {
 		maps.Copy(next.metadata, old.metadata)
+		next.absent = old.absent
 	}
 	if o.Weight != nil {
 		next.weight = *o.Weight
@@ -153,13 +163,17 @@ func (s *namingStore) edit(k ServiceKey, ip string, port uint64, cluster string,
 	return nil
 }
 
-// replaceOverlay is the edit of the HTTP API: it sets all three fields and may come before the instance.
+// replaceOverlay applies an edit of the HTTP API. It sets all three values and may precede the
+// registration of the instance.
 func (s *namingStore) replaceOverlay(k ServiceKey, key string, o *overlay) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	svc, ok := s.services[k]
 	if !ok {
 		return fmt.Errorf("%s: %w", k.grouped(), errNoService)
+	}
+	if old, ok := svc.overlays[key]; ok {
+		o.absent = old.absent
 	}
 	svc.overlays[key] = o
 	s.refreshLocked(svc)

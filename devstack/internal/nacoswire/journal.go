@@ -8,17 +8,18 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 )
 
-// The kinds of naming writes.
+// The types of naming writes.
 const (
 	WriteRegister   = "register"
 	WriteDeregister = "deregister"
 	WriteBatch      = "batch"
 )
 
-// JournalLimit bounds the journals: when one is full its older half is dropped.
+// JournalLimit is the maximum length of a journal. When a journal is full, its older half is
+// dropped.
 const JournalLimit = 50_000
 
-// remember appends to a journal.
+// remember appends an entry to a journal.
 func remember[T any](journal []T, entry T) []T {
 	if len(journal) >= JournalLimit {
 		journal = append(make([]T, 0, JournalLimit), journal[JournalLimit/2:]...)
@@ -26,18 +27,18 @@ func remember[T any](journal []T, entry T) []T {
 	return append(journal, entry)
 }
 
-// Write is one naming write that has been received, whether or not it took effect.
+// Write is a received naming write. It may not have taken effect.
 type Write struct {
-	Time      time.Time // of the machine's clock
+	Time      time.Time // by the machine's clock
 	Type      string    // one of the constants
 	Service   ServiceKey
-	Instances []model.Instance // as the client sent them
-	Conn      string           // the connection's id
-	App       string           // the connection's application name
-	Applied   bool             // false if a fault, a refusal or an error kept it from taking effect
+	Instances []model.Instance // as sent by the client
+	Conn      string           // ID of the connection
+	App       string           // application name of the connection
+	Applied   bool             // false if a fault, an exclusion or an error prevented the write from taking effect
 }
 
-// journal is the list of all writes.
+// journal contains the received naming writes.
 type journal struct {
 	mu     sync.Mutex
 	writes []Write
@@ -59,7 +60,7 @@ func (j *journal) all() []Write {
 	return all
 }
 
-// writeOf reads a naming write; ok is false for every other request.
+// writeOf returns the naming write in a request. ok is false for all other requests.
 func writeOf(c *conn, typ string, body []byte) (w Write, ok bool) {
 	if typ != "InstanceRequest" && typ != "BatchInstanceRequest" {
 		return Write{}, false

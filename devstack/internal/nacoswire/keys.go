@@ -3,21 +3,23 @@ package nacoswire
 import "strings"
 
 const (
-	// PublicNamespace is the name of the namespace that clients also spell as the empty string.
+	// PublicNamespace is the name of the default namespace. Clients may also use the empty string
+	// for it.
 	PublicNamespace = "public"
-	// DefaultGroup is the group of services and configs that name none.
+	// DefaultGroup is the group of services and configs without an explicit group.
 	DefaultGroup = "DEFAULT_GROUP"
 
 	defaultCluster = "DEFAULT"
 	groupSeparator = "@@"
 )
 
-// ServiceKey names a service.
+// ServiceKey identifies a service.
 type ServiceKey struct {
 	Namespace, Group, Name string
 }
 
-// NewServiceKey returns the key with the defaults filled in. A name of the form group@@name overrides group.
+// NewServiceKey returns a key in which defaults replace empty values. A name of the form
+// group@@name overrides group.
 func NewServiceKey(namespace, group, name string) ServiceKey {
 	if g, n, found := strings.Cut(name, groupSeparator); found {
 		group, name = g, n
@@ -27,12 +29,12 @@ func NewServiceKey(namespace, group, name string) ServiceKey {
 
 func (k ServiceKey) grouped() string { return k.Group + groupSeparator + k.Name }
 
-// ConfigKey names a config.
+// ConfigKey identifies a config.
 type ConfigKey struct {
 	Namespace, Group, DataID string
 }
 
-// NewConfigKey returns the key with the defaults filled in.
+// NewConfigKey returns a key in which defaults replace empty values.
 func NewConfigKey(namespace, group, dataID string) ConfigKey {
 	return ConfigKey{Namespace: normalNamespace(namespace), Group: normalGroup(group), DataID: dataID}
 }
@@ -44,14 +46,6 @@ func normalNamespace(namespace string) string {
 	return namespace
 }
 
-// spelledNamespace is the form in which configs of the public namespace are handed out.
-func spelledNamespace(namespace string) string {
-	if namespace == PublicNamespace {
-		return ""
-	}
-	return namespace
-}
-
 func normalGroup(group string) string {
 	if group == "" {
 		return DefaultGroup
@@ -59,7 +53,7 @@ func normalGroup(group string) string {
 	return group
 }
 
-// validName reports whether a data id or group consists of the characters that Nacos accepts.
+// validName reports whether a data ID or a group contains only characters that Nacos accepts.
 func validName(s string) bool {
 	if s == "" {
 		return false

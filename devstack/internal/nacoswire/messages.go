@@ -8,14 +8,14 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 )
 
-// The requests as the server reads them. The client library's own types embed pointers, which are nil when a message
-// leaves out all of their fields.
+// The requests in the format that the server decodes. The types of the client library embed
+// pointers, which remain nil if a message contains none of their fields.
 
 type setupRequest struct {
 	ClientVersion string            `json:"clientVersion"`
 	Tenant        string            `json:"tenant"`
 	Labels        map[string]string `json:"labels"`
-	AbilityTable  map[string]bool   `json:"abilityTable"` // nil: the client does not negotiate
+	AbilityTable  map[string]bool   `json:"abilityTable"` // nil: the client does not negotiate abilities
 }
 
 type configRequest struct {
@@ -75,7 +75,7 @@ type listRequest struct {
 	PageSize int `json:"pageSize"`
 }
 
-// decode reads a request; the error names its type.
+// decode decodes a request. The error contains its type.
 func decode[T any](body []byte) (T, error) {
 	var v T
 	if err := json.Unmarshal(body, &v); err != nil {

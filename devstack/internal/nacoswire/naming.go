@@ -10,20 +10,21 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 )
 
-// cacheMillis is how often a client may ask again on its own.
+// cacheMillis is the interval in which clients may query a service on their own.
 const cacheMillis = 10_000
 
-// Visibility is the list of enabled instances of a service from a moment on.
+// Visibility is a list of enabled instances of a service, from a point in time on.
 type Visibility struct {
-	// Time is when the list came to be, by the machine's clock.
+	// Time is the time at which the list changed, by the machine's clock.
 	Time time.Time
-	// Service names the service.
+	// Service identifies the service.
 	Service ServiceKey
-	// Instances are the enabled instances, as a query would return them.
+	// Instances contains the enabled instances, as a query returns them.
 	Instances []model.Instance
 }
 
-// namingStore holds the services. Connections are only marked under its lock, never written to.
+// namingStore contains the services. Under its lock it only marks connections; it never writes to
+// them.
 type namingStore struct {
 	clock *clock
 	delay time.Duration
@@ -35,22 +36,24 @@ type namingStore struct {
 	history  []Visibility
 }
 
-// service is one service. It is never removed, so that its reference time survives restarts.
+// service is the state of a service. It is never removed, so that its reference time survives
+// restarts.
 type service struct {
 	key      ServiceKey
-	pubs     []*publication // in the order of first publication
+	pubs     []*publication // in the order of the first publication
 	overlays map[string]*overlay
-	subs     map[*conn]string // clusters asked for
-	all      []model.Instance // effective values
-	visible  []model.Instance // the enabled ones
-	lastRef  uint64           // milliseconds; strictly grows
-	pending  *time.Timer      // a push is waiting for the delay
+	subs     map[*conn]string // requested clusters
+	all      []model.Instance // with console edits applied
+	visible  []model.Instance // enabled instances
+	lastRef  uint64           // in milliseconds; strictly increasing
+	pending  *time.Timer      // waits for the end of the push delay
 }
 
-// publication is what one connection has registered for one service.
+// publication contains the instances that a connection has registered for a service.
 type publication struct {
 	owner     *conn
 	instances []model.Instance
+	batch     bool // registered as a batch
 }
 
 func newNamingStore(c *clock, delay time.Duration) *namingStore {
@@ -69,24 +72,27 @@ func (s *namingStore) getLocked(k ServiceKey) *service {
 
 func (s *namingStore) nowMillis() uint64 { return uint64(max(s.clock.now().UnixMilli(), 1)) }
 
-// put replaces what the connection publishes for the service.
-func (s *namingStore) put(c *conn, k ServiceKey, instances []model.Instance) {
+// put replaces the connection's publication for the service.
+func (s *namingStore) put(c *conn, k ServiceKey, instances []model.Instance, batch bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c.gone.Load() {
 		return
 	}
 	svc := s.getLocked(k)
-	i := slices.IndexFunc(svc.pubs, func(p *publication) bool { return p.owner == c })
-	if i < 0 {
-		svc.pubs = append(svc.pubs, &publication{owner: c, instances: instances})
+	p := &publication{owner: c, instances: instances, batch: batch}
+	if i := slices.IndexFunc(svc.pubs, func(p *publication) bool { return p.owner == c }); i < 0 {
+		svc.pubs = append(svc.pubs, p)
 	} else {
-		svc.pubs[i].instances = instances
+		svc.pubs[i] = p
 	}
+	s.expireOverlaysLocked(svc)
+	s.markOverlaysLocked(svc, p, true)
 	s.refreshLocked(svc)
 }
 
-// drop empties the connection's publication of the service, whatever instance it names.
+// drop removes the connection's publication for the service, regardless of the instance in the
+// request.
 func (s *namingStore) drop(c *conn, k ServiceKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,14 +102,17 @@ func (s *namingStore) drop(c *conn, k ServiceKey) {
 }
 
 func (s *namingStore) dropLocked(c *conn, svc *service) {
-	n := len(svc.pubs)
-	svc.pubs = slices.DeleteFunc(svc.pubs, func(p *publication) bool { return p.owner == c })
-	if len(svc.pubs) != n {
-		s.refreshLocked(svc)
+	i := slices.IndexFunc(svc.pubs, func(p *publication) bool { return p.owner == c })
+	if i < 0 {
+		return
 	}
+	s.expireOverlaysLocked(svc)
+	s.markOverlaysLocked(svc, svc.pubs[i], false)
+	svc.pubs = slices.Delete(svc.pubs, i, i+1)
+	s.refreshLocked(svc)
 }
 
-// forget removes all that a connection that is gone has published and watched.
+// forget removes all publications and subscriptions of a closed connection.
 func (s *namingStore) forget(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,7 +122,8 @@ func (s *namingStore) forget(c *conn) {
 	}
 }
 
-// refreshLocked recomputes the lists and, if what subscribers see has changed, renews the reference time and has it pushed.
+// refreshLocked updates the lists of a service. If the list for subscribers has changed, it also
+// updates the reference time and starts a push.
 func (s *namingStore) refreshLocked(svc *service) {
 	s.expireOverlaysLocked(svc)
 	svc.all = svc.effective()
@@ -132,7 +142,8 @@ func (s *namingStore) refreshLocked(svc *service) {
 	s.pushLocked(svc)
 }
 
-// pushLocked marks the subscribers, at once or when the delay that began with the first unpushed change is over.
+// pushLocked marks the subscribers for a push. With a push delay it does so when the delay has
+// passed since the first change that was not pushed.
 func (s *namingStore) pushLocked(svc *service) {
 	if s.closed || svc.pending != nil {
 		return
@@ -159,7 +170,7 @@ func (v *service) markSubscribers() {
 	}
 }
 
-// subscribe adds a watcher and returns what it sees now.
+// subscribe adds a subscriber and returns the current state of the service.
 func (s *namingStore) subscribe(c *conn, k ServiceKey, clusters string) model.Service {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -185,7 +196,8 @@ func (s *namingStore) query(k ServiceKey, clusters string, healthyOnly bool) mod
 	return s.getLocked(k).info(clusters, healthyOnly)
 }
 
-// render returns what is to be pushed to the connection; ok is false if it does not watch the service any more.
+// render returns the content of a push to the connection. ok is false if the connection no longer
+// watches the service.
 func (s *namingStore) render(c *conn, k ServiceKey) (info model.Service, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -197,7 +209,7 @@ func (s *namingStore) render(c *conn, k ServiceKey) (info model.Service, ok bool
 	return svc.info(clusters, false), true
 }
 
-// instances returns all instances, also the disabled ones, with the values in force.
+// instances returns all instances with their current values, including disabled ones.
 func (s *namingStore) instances(k ServiceKey) []model.Instance {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -243,7 +255,7 @@ func (s *namingStore) visibility(k ServiceKey) []Visibility {
 	return found
 }
 
-// tie adds to a connection's description what it publishes and watches.
+// tie adds the published and subscribed services to the description of a connection.
 func (s *namingStore) tie(c *conn, d *Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -257,7 +269,7 @@ func (s *namingStore) tie(c *conn, d *Conn) {
 	}
 }
 
-// close ends the waiting pushes.
+// close cancels the pending pushes.
 func (s *namingStore) close() {
 	s.mu.Lock()
 	s.closed = true

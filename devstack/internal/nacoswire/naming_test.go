@@ -12,7 +12,7 @@ import (
 
 func key(name string) ServiceKey { return NewServiceKey("", "G", name) }
 
-// marked takes away what the connection has been marked for and reports whether the service was among it.
+// marked clears the pending work of the connection and reports whether it contained the service.
 func marked(c *conn, k ServiceKey) bool {
 	return slices.Contains(c.take(false).services, k)
 }
@@ -23,7 +23,7 @@ func TestPushesAreMergedFromTheFirstChange(t *testing.T) {
 		owner, watcher := newConn("o", "o"), newConn("w", "w")
 		s.subscribe(watcher, key("svc"), "")
 		for i := range 4 { // at 0, 150, 300 and 450 ms
-			s.put(owner, key("svc"), []model.Instance{host(1, true, float64(i+1))})
+			s.put(owner, key("svc"), []model.Instance{host(1, true, float64(i+1))}, false)
 			time.Sleep(150 * time.Millisecond)
 			synctest.Wait()
 			if early, want := marked(watcher, key("svc")), i == 3; early != want {
@@ -35,13 +35,13 @@ func TestPushesAreMergedFromTheFirstChange(t *testing.T) {
 		if marked(watcher, key("svc")) {
 			t.Error("the change at 450 ms was pushed again; it was within the first delay")
 		}
-		s.put(owner, key("svc"), []model.Instance{host(1, true, 4)})
+		s.put(owner, key("svc"), []model.Instance{host(1, true, 4)}, false)
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		if marked(watcher, key("svc")) {
 			t.Error("an identical registration was pushed")
 		}
-		s.put(owner, key("svc"), []model.Instance{host(1, false, 4)})
+		s.put(owner, key("svc"), []model.Instance{host(1, false, 4)}, false)
 		s.close()
 		if marked(watcher, key("svc")) {
 			t.Error("a push came at close")
@@ -53,8 +53,8 @@ func TestDisabledChangesAreNotPushed(t *testing.T) {
 	s := newNamingStore(&clock{}, 0)
 	owner, watcher := newConn("o", "o"), newConn("w", "w")
 	before := s.subscribe(watcher, key("svc"), "").LastRefTime
-	s.put(owner, key("svc"), []model.Instance{host(1, false, 1)})
-	s.put(owner, key("svc"), []model.Instance{host(1, false, 9)})
+	s.put(owner, key("svc"), []model.Instance{host(1, false, 1)}, false)
+	s.put(owner, key("svc"), []model.Instance{host(1, false, 9)}, false)
 	s.drop(owner, key("svc"))
 	if marked(watcher, key("svc")) {
 		t.Error("changes of a disabled instance were pushed")
@@ -71,7 +71,7 @@ func TestGoneConnectionStoresNothing(t *testing.T) {
 	s, cs := newNamingStore(&clock{}, 0), newConfigStore(&clock{})
 	c := newConn("c", "c")
 	c.gone.Store(true)
-	s.put(c, key("svc"), []model.Instance{host(1, true, 1)})
+	s.put(c, key("svc"), []model.Instance{host(1, true, 1)}, false)
 	s.subscribe(c, key("svc"), "")
 	cs.listen(c, NewConfigKey("", "G", "d"), "", "")
 	if len(s.instances(key("svc"))) != 0 || s.subscribers(key("svc")) != 0 || len(cs.listeners) != 0 {
@@ -87,7 +87,7 @@ func TestOverlay(t *testing.T) {
 	if err := s.edit(key("svc"), "10.0.0.1", 1, "", Overlay{}); !errors.Is(err, errNoService) {
 		t.Errorf("edit of an unknown service: got %v, want %v", err, errNoService)
 	}
-	s.put(owner, key("svc"), []model.Instance{host(1, true, 7)})
+	s.put(owner, key("svc"), []model.Instance{host(1, true, 7)}, false)
 	if err := s.edit(key("svc"), "10.0.0.1", 2, "", Overlay{}); !errors.Is(err, errNoInstance) {
 		t.Errorf("edit of an unknown instance: got %v, want %v", err, errNoInstance)
 	}
@@ -105,7 +105,7 @@ func TestOverlay(t *testing.T) {
 		}
 	}
 	check("edited twice", 30, true, 2)
-	s.put(owner, key("svc"), []model.Instance{host(1, false, 8)})
+	s.put(owner, key("svc"), []model.Instance{host(1, false, 8)}, false)
 	check("the owner's enabled is frozen by an edit that left it out", 30, true, 2)
 	if err := s.edit(key("svc"), "10.0.0.1", 1, "", Overlay{Enabled: &off}); err != nil {
 		t.Fatal(err)
@@ -114,11 +114,11 @@ func TestOverlay(t *testing.T) {
 
 	s.drop(owner, key("svc"))
 	clk.step(59 * time.Second)
-	s.put(owner, key("svc"), []model.Instance{host(1, true, 8)})
+	s.put(owner, key("svc"), []model.Instance{host(1, true, 8)}, false)
 	check("back within a minute", 30, false, 2)
 	s.drop(owner, key("svc"))
 	clk.step(62 * time.Second)
-	s.put(owner, key("svc"), []model.Instance{host(1, true, 8)})
+	s.put(owner, key("svc"), []model.Instance{host(1, true, 8)}, false)
 	check("back after a minute", 8, true, 0)
 }
 
@@ -127,8 +127,8 @@ func TestClusters(t *testing.T) {
 	a, b := newConn("a", "a"), newConn("b", "b")
 	east, west := host(1, true, 1), host(2, true, 1)
 	east.ClusterName, west.ClusterName, west.Healthy = "east", "west", false
-	s.put(a, key("svc"), []model.Instance{east})
-	s.put(b, key("svc"), []model.Instance{west})
+	s.put(a, key("svc"), []model.Instance{east}, false)
+	s.put(b, key("svc"), []model.Instance{west}, false)
 	for _, tc := range []struct {
 		clusters    string
 		healthyOnly bool
@@ -149,7 +149,7 @@ func TestAnswersAreCopies(t *testing.T) {
 	s := newNamingStore(&clock{}, 0)
 	in := host(1, true, 1)
 	in.Metadata = map[string]string{"k": "v"}
-	s.put(newConn("o", "o"), key("svc"), []model.Instance{in})
+	s.put(newConn("o", "o"), key("svc"), []model.Instance{in}, false)
 	s.instances(key("svc"))[0].Metadata["k"] = "changed"
 	s.visibility(key("svc"))[0].Instances[0].Metadata["k"] = "changed"
 	if got := s.instances(key("svc"))[0].Metadata["k"]; got != "v" {

@@ -7,14 +7,15 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 )
 
-// describe returns all that is known of a connection.
+// describe returns the complete description of a connection.
 func (s *Server) describe(c *conn) Conn {
 	d := c.describe()
 	s.naming.tie(c, &d)
 	return d
 }
 
-// excluded reports whether the client is to be kept out, and cuts it if so. writing is the service about to be written.
+// excluded reports whether the client is excluded, and closes its connection if so. writing is the
+// service that the client is about to write, or nil.
 func (s *Server) excluded(c *conn, writing *ServiceKey) bool {
 	rules := s.faults.exclusions()
 	if len(rules) == 0 {
@@ -36,10 +37,11 @@ func (s *Server) cut(c *conn) {
 	s.grpcGate.cut(c.remote)
 }
 
-// DropConnections cuts all clients. They may come back at once.
+// DropConnections closes all connections. Clients may reconnect at once.
 func (s *Server) DropConnections() { s.cutAll() }
 
-// DropClient cuts the clients that match and returns how many there were. They may come back at once.
+// DropClient closes the connections for which match returns true, and returns their number. Their
+// clients may reconnect at once.
 func (s *Server) DropClient(match func(Conn) bool) int {
 	n := 0
 	for _, c := range s.connections() {
@@ -51,7 +53,8 @@ func (s *Server) DropClient(match func(Conn) bool) int {
 	return n
 }
 
-// ExcludeClient cuts the clients that match and keeps them out until Readmit: when they connect, and when they write.
+// ExcludeClient closes the connections for which match returns true. Until Readmit is called, the
+// server also closes matching connections when they are set up or write.
 func (s *Server) ExcludeClient(match func(Conn) bool) int {
 	s.faults.addExclusion(match)
 	return s.DropClient(match)
@@ -60,7 +63,7 @@ func (s *Server) ExcludeClient(match func(Conn) bool) int {
 // Readmit ends all exclusions.
 func (s *Server) Readmit() { s.faults.clearExclusions() }
 
-// Refuse turns new connections away and cuts the present ones, until it is called with false.
+// Refuse closes all connections and refuses new ones while on is true.
 func (s *Server) Refuse(on bool) {
 	s.life.Lock()
 	defer s.life.Unlock()
@@ -79,8 +82,9 @@ func (s *Server) gates(closed bool) {
 	s.grpcGate.refuse(closed)
 }
 
-// Restart cuts all clients, is unreachable for the given time and then serves again on the same ports. What clients had
-// registered is gone; configs, console edits and reference times stay. It returns ErrClosed if the server is closed first.
+// Restart closes all connections, refuses new ones for the given time and then works again on the
+// same ports. Registrations of clients are lost; configs, console edits and reference times are
+// kept. It returns ErrClosed if the server is closed first.
 func (s *Server) Restart(down time.Duration) error {
 	s.life.Lock()
 	defer s.life.Unlock()
@@ -100,18 +104,18 @@ func (s *Server) Restart(down time.Duration) error {
 	return nil
 }
 
-// Stall holds the answers to a type of request back. The request itself takes effect at once. Zero ends it, also for
-// answers that are waiting.
+// Stall delays the answers to a type of request. The requests themselves take effect at once. Zero
+// ends the delay, also for answers that are already waiting.
 func (s *Server) Stall(requestType string, d time.Duration) { s.faults.setStall(requestType, d) }
 
-// FailNext answers the next n requests of a type with an error, without applying them.
+// FailNext answers the next n requests of a type with an error and does not apply them.
 func (s *Server) FailNext(requestType string, n int) { s.faults.setFail(requestType, n) }
 
-// LosePushes drops the next n pushes; a negative n drops all until it is set to zero.
+// LosePushes drops the next n pushes. A negative n drops all pushes until the next call with zero.
 func (s *Server) LosePushes(n int) { s.faults.setLose(n) }
 
-// HoldPushes keeps back the pushes to the connections that match, until it is called again; then the newest state is
-// sent. A nil function holds nobody's.
+// HoldPushes holds back the pushes to the connections for which match returns true. The next call
+// ends this, and the server then sends the newest state. A nil function holds back no pushes.
 func (s *Server) HoldPushes(match func(Conn) bool) {
 	s.faults.setHold(match)
 	for _, c := range s.connections() {
@@ -119,13 +123,14 @@ func (s *Server) HoldPushes(match func(Conn) bool) {
 	}
 }
 
-// Control sets the function that sees requests of a type before the server does; nil removes it.
+// Control sets the function that is called for requests of a type before the server handles them. A
+// nil function removes it.
 func (s *Server) Control(requestType string, fn ControlFunc) { s.faults.setControl(requestType, fn) }
 
-// StepClock moves the server's clock.
+// StepClock moves the server's clock forward, or back if d is negative.
 func (s *Server) StepClock(d time.Duration) { s.clock.step(d) }
 
-// Config returns a config's content.
+// Config returns the content of a config. The result is false if the config does not exist.
 func (s *Server) Config(k ConfigKey) (string, bool) {
 	c, ok := s.configs.get(k)
 	return c.Content, ok
@@ -136,16 +141,16 @@ func (s *Server) Publish(k ConfigKey, content string) error {
 	return s.configs.publish(Config{Key: k, Content: content, Type: contentType("")}, "")
 }
 
-// RemoveConfig removes a config if there is one.
+// RemoveConfig removes a config if it exists.
 func (s *Server) RemoveConfig(k ConfigKey) { s.configs.remove(k) }
 
-// Instances returns all instances of a service with the values in force, also the disabled ones.
+// Instances returns all instances of a service with their current values, including disabled ones.
 func (s *Server) Instances(k ServiceKey) []model.Instance { return s.naming.instances(k) }
 
 // Services returns the names of the services of a group that have an instance, sorted.
 func (s *Server) Services(namespace, group string) []string { return s.naming.names(namespace, group) }
 
-// Subscribers returns how many connections watch a service.
+// Subscribers returns the number of connections that watch a service.
 func (s *Server) Subscribers(k ServiceKey) int { return s.naming.subscribers(k) }
 
 // UpdateInstance edits an instance as the console does.
@@ -153,13 +158,13 @@ func (s *Server) UpdateInstance(k ServiceKey, ip string, port uint64, cluster st
 	return s.naming.edit(k, ip, port, cluster, o)
 }
 
-// Writes returns the journal of naming writes in the order of their arrival.
+// Writes returns the received naming writes in the order of arrival.
 func (s *Server) Writes() []Write { return s.journal.all() }
 
-// Visible returns the journal of what watchers of a service could see.
+// Visible returns the history of the instance lists that watchers of a service could see.
 func (s *Server) Visible(k ServiceKey) []Visibility { return s.naming.visibility(k) }
 
-// Clients describes the connections that have completed their setup.
+// Clients returns the connections that have completed their setup.
 func (s *Server) Clients() []Conn {
 	var all []Conn
 	for _, c := range s.connections() {

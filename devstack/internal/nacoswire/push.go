@@ -8,8 +8,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc/rpc_request"
 )
 
-// writer sends what the connection has been marked for, in the newest state at the moment of sending, until ctx ends.
-// A client that does not read holds up its own writer only.
+// writer sends the pending messages and pushes of a connection until ctx ends. Each push contains
+// the newest state at the time of sending. A client that does not read blocks only its own writer.
 func (s *Server) writer(ctx context.Context, c *conn, send func(*nacosgrpc.Payload) error) {
 	for n := 0; ; {
 		select {
@@ -35,7 +35,7 @@ func (s *Server) writer(ctx context.Context, c *conn, send func(*nacosgrpc.Paylo
 	}
 }
 
-// pushes renders the announcements of one round. n numbers the pushes of the connection.
+// pushes encodes the pushes of one round. n is the number of pushes on the connection so far.
 func (s *Server) pushes(c *conn, w work, n *int) []*nacosgrpc.Payload {
 	var all []*nacosgrpc.Payload
 	add := func(typ string, body any) {

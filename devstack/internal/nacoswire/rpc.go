@@ -3,6 +3,7 @@ package nacoswire
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"time"
 
 	nacosgrpc "github.com/nacos-group/nacos-sdk-go/v2/api/grpc"
@@ -18,13 +19,13 @@ const (
 	resultOK        = 200
 	resultFail      = 500
 	codeNotFound    = 300
-	codeUnregister  = 301 // the client connects anew
+	codeUnregister  = 301 // the client reconnects
 	codeNoHandler   = 302
 	codeBadRequest  = 400
 	codeServerError = 500
 )
 
-// The types of the requests that are not about configs or naming.
+// The types of general requests, which concern neither configs nor naming.
 const (
 	typeServerCheck = "ServerCheckRequest"
 	typeHealthCheck = "HealthCheckRequest"
@@ -33,7 +34,7 @@ const (
 	typeError       = "ErrorResponse"
 )
 
-// answer is a response and its type.
+// answer is a response with its type.
 type answer struct {
 	typ  string
 	body any
@@ -52,14 +53,14 @@ func failure(code int, message string) *rpc_response.Response {
 	return &rpc_response.Response{ResultCode: resultFail, ErrorCode: code, Message: message}
 }
 
-// plain is the answer that consists of the head alone, which is what most write requests get.
+// plain returns an answer without additional fields. Most write requests get one.
 func plain(typ string, head *rpc_response.Response) answer { return newAnswer(typ, head, head) }
 
 func errorAnswer(code int, message string) answer { return plain(typeError, failure(code, message)) }
 
-// handler answers one type of unary request.
+// handler handles one type of unary request.
 type handler struct {
-	answers string // the type of the answer
+	answers string // type of the answer
 	serve   func(s *Server, c *conn, body []byte) (answer, error)
 }
 
@@ -78,7 +79,7 @@ func handlers() map[string]handler {
 	}
 }
 
-// requestHandlers is never written.
+// requestHandlers is read-only.
 var requestHandlers = handlers()
 
 // Request implements the unary method of the protocol.
@@ -97,7 +98,7 @@ func (s *Server) Request(ctx context.Context, p *nacosgrpc.Payload) (*nacosgrpc.
 	return payload(a.typ, a.body)
 }
 
-// answer applies the faults, then the request.
+// answer applies the faults and then handles the request.
 func (s *Server) answer(c *conn, typ string, body []byte) answer {
 	if typ != typeServerCheck && !c.isReady() {
 		return errorAnswer(codeUnregister, "Connection is unregistered.")
@@ -119,7 +120,8 @@ func (s *Server) answer(c *conn, typ string, body []byte) answer {
 	return a
 }
 
-// judge lets the faults decide first. applied tells whether the request has reached its handler.
+// judge applies the faults that replace the handler, and then calls the handler. applied reports
+// whether the handler has processed the request without an error.
 func (s *Server) judge(c *conn, typ string, body []byte, w Write, h handler) (a answer, applied bool) {
 	if s.faults.failing(typ) {
 		if typ == typeServerCheck {
@@ -132,6 +134,9 @@ func (s *Server) judge(c *conn, typ string, body []byte, w Write, h handler) (a 
 	}
 	if control := s.faults.control(typ); control != nil {
 		handled, err := control(Request{Type: typ, Conn: s.describe(c), Body: body})
+		if errors.Is(err, ErrForbidden) {
+			return plain(h.answers, failure(codeForbidden, err.Error())), false
+		}
 		if err != nil {
 			return errorAnswer(codeServerError, err.Error()), false
 		}
@@ -165,7 +170,8 @@ func (s *Server) health(*conn, []byte) (answer, error) {
 	return plain("HealthCheckResponse", success()), nil
 }
 
-// RequestBiStream implements the stream of the protocol: the client sends its setup and acknowledgements, the server pushes.
+// RequestBiStream implements the bidirectional stream of the protocol. The client sends its setup
+// request and acknowledgements, and the server sends pushes.
 func (s *Server) RequestBiStream(stream grpc.BidiStreamingServer[nacosgrpc.Payload, nacosgrpc.Payload]) error {
 	c := connOf(stream.Context())
 	if c == nil {
@@ -178,7 +184,7 @@ func (s *Server) RequestBiStream(stream grpc.BidiStreamingServer[nacosgrpc.Paylo
 		s.writer(ctx, c, stream.Send)
 	}()
 	defer func() {
-		s.cut(c) // also frees a writer that waits for a client that does not read
+		s.cut(c) // also unblocks a writer whose client does not read
 		cancel()
 		<-written
 	}()
@@ -193,11 +199,12 @@ func (s *Server) RequestBiStream(stream grpc.BidiStreamingServer[nacosgrpc.Paylo
 				return status.Error(codes.InvalidArgument, err.Error())
 			}
 		}
-		// All else are acknowledgements; like Nacos the server goes on without them.
+		// All other messages are acknowledgements. Like Nacos, the server ignores them.
 	}
 }
 
-// setup makes the connection usable. A client that carries an ability table waits for the acknowledgement.
+// setup completes the setup of a connection. A client that sends an ability table waits for the
+// acknowledgement.
 func (s *Server) setup(c *conn, body []byte) error {
 	req, err := decode[setupRequest](body)
 	if err != nil {
@@ -224,7 +231,8 @@ func (s *Server) setup(c *conn, body []byte) error {
 	return nil
 }
 
-// payload encodes a message. The server has to name an address; it names loopback.
+// payload encodes a message. The protocol requires an address of the server, which is always the
+// loopback address here.
 func payload(typ string, body any) (*nacosgrpc.Payload, error) {
 	raw, err := json.Marshal(body)
 	if err != nil {
@@ -246,5 +254,5 @@ func requestID(body []byte) string {
 	return head.RequestID
 }
 
-// millis is the form in which the protocol carries times.
+// millis returns a time in the format of the protocol.
 func millis(t time.Time) int64 { return t.UnixMilli() }

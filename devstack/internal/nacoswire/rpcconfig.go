@@ -7,8 +7,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 )
 
-// configAnswer is the answer to a query. The client library's own type gives the tag as a boolean, which clients in
-// other languages do not read.
+// configAnswer is the answer to a config query. The type of the client library encodes the tag as a
+// boolean, which clients in other languages cannot parse.
 type configAnswer struct {
 	*rpc_response.Response
 	Content      string `json:"content"`

@@ -8,7 +8,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 )
 
-// What an instance request can ask for.
+// The types of instance requests.
 const (
 	actionRegister   = "registerInstance"
 	actionDeregister = "deregisterInstance"
@@ -22,7 +22,7 @@ func (s *Server) instance(c *conn, body []byte) (answer, error) {
 	}
 	switch req.Type {
 	case actionRegister:
-		if err := s.register(c, k, []model.Instance{req.Instance}); err != nil {
+		if err := s.register(c, k, []model.Instance{req.Instance}, false); err != nil {
 			return answer{}, err
 		}
 	case actionDeregister:
@@ -41,14 +41,14 @@ func (s *Server) batch(c *conn, body []byte) (answer, error) {
 	if req.Type != actionBatch {
 		return answer{}, fmt.Errorf("unsupported request type %q", req.Type)
 	}
-	if err := s.register(c, k, req.Instances); err != nil {
+	if err := s.register(c, k, req.Instances, true); err != nil {
 		return answer{}, err
 	}
 	return plain("BatchInstanceResponse", success()), nil
 }
 
-// register takes ephemeral instances only: the others do not belong to a connection.
-func (s *Server) register(c *conn, k ServiceKey, instances []model.Instance) error {
+// register accepts only ephemeral instances, because persistent ones do not belong to a connection.
+func (s *Server) register(c *conn, k ServiceKey, instances []model.Instance, batch bool) error {
 	for _, in := range instances {
 		if in.Ip == "" {
 			return fmt.Errorf("an instance of %s has no ip", k.grouped())
@@ -60,14 +60,15 @@ func (s *Server) register(c *conn, k ServiceKey, instances []model.Instance) err
 			return fmt.Errorf("param check invalid: param 'Metadata' is illegal, the param length should not exceed %d", maxMetadataLength)
 		}
 	}
-	s.naming.put(c, k, instances)
+	s.naming.put(c, k, instances, batch)
 	return nil
 }
 
-// maxMetadataLength is what the real server accepts of one instance unless its parameter check is switched off.
+// maxMetadataLength is the maximum length of an instance's metadata. A real server has the same
+// limit unless its parameter check is disabled.
 const maxMetadataLength = 1024
 
-// metadataLength counts keys and values in UTF-16 units, as the real server does.
+// metadataLength returns the length of keys and values in UTF-16 units, as a real server counts it.
 func metadataLength(metadata map[string]string) int {
 	n := 0
 	for k, v := range metadata {
@@ -108,11 +109,11 @@ func (s *Server) serviceList(_ *conn, body []byte) (answer, error) {
 	names := s.naming.names(req.Namespace, req.GroupName)
 	head := success()
 	return newAnswer("ServiceListResponse", head, rpc_response.ServiceListResponse{
-		Response: head, Count: len(names), ServiceNames: page(names, req.PageNo, req.PageSize),
+		Response: head, Count: len(names), ServiceNames: append([]string{}, page(names, req.PageNo, req.PageSize)...), // never null
 	}), nil
 }
 
-// readService decodes a request that names a service.
+// readService decodes a request for a service.
 func readService[T interface{ key() (ServiceKey, error) }](body []byte) (T, ServiceKey, error) {
 	req, err := decode[T](body)
 	if err != nil {
@@ -122,7 +123,8 @@ func readService[T interface{ key() (ServiceKey, error) }](body []byte) (T, Serv
 	return req, k, err
 }
 
-// page cuts out one page; pages count from 1, and a size below 1 means everything.
+// page returns one page of a list. The first page has the number 1. A size below 1 selects the
+// whole list.
 func page[T any](all []T, no, size int) []T {
 	if size < 1 {
 		return all

@@ -17,23 +17,25 @@ import (
 	"google.golang.org/grpc/stats"
 )
 
-// maxMessage is the size limit of one gRPC message, as on Nacos.
+// maxMessage is the maximum size of a gRPC message, as in Nacos.
 const maxMessage = 10 << 20
 
-// ErrClosed is returned by operations on a server that has been closed.
+// ErrClosed is returned by operations on a closed server.
 var ErrClosed = errors.New("the development Nacos is closed")
 
-// Options configure a server.
+// Options configures a server.
 type Options struct {
-	// Addr is the HTTP address on loopback; empty means any free pair of ports.
+	// Addr is the HTTP address on loopback. An empty address selects any free pair of ports.
 	Addr string
-	// PushDelay is how long changes of one service are collected before they are pushed.
+	// PushDelay is the time for which changes of a service are collected before they are pushed.
 	PushDelay time.Duration
-	// Logger receives what goes wrong; it must not be nil.
+	// Logger is the logger for errors. It must not be nil.
 	Logger *slog.Logger
-	// Unknown, if not nil, is told of every request that is not implemented. It may be called concurrently.
+	// Unknown is called for every request that is not implemented, possibly concurrently. It may be
+	// nil.
 	Unknown func(what string)
-	// IdleAfter and AnswerWithin govern the removal of silent clients; zero means as on Nacos.
+	// IdleAfter and AnswerWithin control the removal of silent clients. Zero selects the values of
+	// Nacos.
 	IdleAfter, AnswerWithin time.Duration
 }
 
@@ -57,8 +59,8 @@ type Server struct {
 	running            sync.WaitGroup // the serve loops and the ejector
 	closing            sync.Once
 
-	life    sync.Mutex // serialises Restart, Refuse and Close
-	refused bool       // by Refuse
+	life    sync.Mutex // serializes Restart, Refuse and Close
+	refused bool       // set by Refuse
 
 	nextConn atomic.Uint64
 	connsMu  sync.Mutex
@@ -88,7 +90,8 @@ func Start(opts Options) (*Server, error) {
 		grpc.StatsHandler(transportTags{s}),
 		grpc.MaxRecvMsgSize(maxMessage), grpc.MaxSendMsgSize(maxMessage),
 		grpc.WaitForHandlers(true),
-		// Clients ping every minute without a stream; the default policy would send them away.
+		// Clients ping every minute without a stream. The default policy would close their
+		// connections.
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}),
 	)
 	nacosgrpc.RegisterRequestServer(s.grpc, s)
@@ -111,7 +114,7 @@ func (s *Server) serve(what string, serve func() error) {
 // Addr returns the HTTP address.
 func (s *Server) Addr() string { return s.httpGate.Addr().String() }
 
-// GRPCAddr returns the gRPC address, whose port is that of Addr plus 1000.
+// GRPCAddr returns the gRPC address. Its port is the port of Addr plus 1000.
 func (s *Server) GRPCAddr() string { return s.grpcGate.Addr().String() }
 
 // HostPort returns the host and port of Addr.
@@ -127,7 +130,8 @@ func (s *Server) HostPort() (string, uint64) {
 	return host, n
 }
 
-// Close cuts all clients, ends all goroutines and waits for them. Further calls do nothing.
+// Close closes all connections and waits until all goroutines have ended. Further calls have no
+// effect.
 func (s *Server) Close() error {
 	s.closing.Do(func() {
 		s.cancel()
@@ -144,7 +148,7 @@ func (s *Server) Close() error {
 	return nil
 }
 
-// stopHTTP waits for the handlers, which never block, and closes what is left.
+// stopHTTP waits for the running handlers, which never block, and closes the remaining connections.
 func (s *Server) stopHTTP() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
@@ -152,7 +156,7 @@ func (s *Server) stopHTTP() {
 	_ = s.http.Close()
 }
 
-// cutAll resets all connections and removes at once what they have published.
+// cutAll resets all connections and removes their publications at once.
 func (s *Server) cutAll() {
 	for _, c := range s.connections() {
 		s.disconnect(c)
@@ -171,8 +175,8 @@ func (s *Server) connections() []*conn {
 	return all
 }
 
-// disconnect forgets a connection. The flag is set before the stores are cleaned, so that a request that is still being
-// handled cannot store anything afterwards.
+// disconnect removes a connection. It sets the flag before it cleans the stores, so that a request
+// in progress cannot store data afterwards.
 func (s *Server) disconnect(c *conn) {
 	if c.gone.Swap(true) {
 		return
@@ -184,7 +188,8 @@ func (s *Server) disconnect(c *conn) {
 	s.configs.forget(c)
 }
 
-// transportTags gives each transport an identity, which is all that ties a client's unary requests together.
+// transportTags assigns an identity to each transport. Nothing else connects the unary requests of
+// a client.
 type transportTags struct{ s *Server }
 
 type connKey struct{}
@@ -205,7 +210,7 @@ func (t transportTags) TagConn(ctx context.Context, info *stats.ConnTagInfo) con
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// HandleConn implements [stats.Handler]: the end of the transport is the end of the client.
+// HandleConn implements [stats.Handler]. The end of the transport ends the client's connection.
 func (t transportTags) HandleConn(ctx context.Context, st stats.ConnStats) {
 	if _, ended := st.(*stats.ConnEnd); ended {
 		if c := connOf(ctx); c != nil {

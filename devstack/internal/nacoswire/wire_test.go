@@ -12,6 +12,8 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"go.uber.org/goleak"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 func TestRequestsBeforeSetupAreRefused(t *testing.T) {
@@ -33,7 +35,7 @@ func TestSetupIsAcknowledgedToThoseWhoAsk(t *testing.T) {
 	s := startT(t, Options{})
 	table := dial(t, s.GRPCAddr(), map[string]any{"abilityTable": map[string]bool{"x": true}}, true)
 	plain := dial(t, s.GRPCAddr(), map[string]any{}, true)
-	eventually(t, "acknowledgement", func() bool { return len(table.pushed(typeSetupAck)) == 1 })
+	eventually.True(t, "acknowledgement", func() bool { return len(table.pushed(typeSetupAck)) == 1 })
 	if got := plain.pushed(typeSetupAck); len(got) != 0 {
 		t.Errorf("a client without an ability table got %d acknowledgements, want none", len(got))
 	}
@@ -82,7 +84,7 @@ func TestMalformedRequests(t *testing.T) {
 	}
 }
 
-// TestMany connects 200 clients, each with an instance of one service that all watch.
+// TestMany connects 200 clients. Each registers an instance of the same service and watches it.
 func TestMany(t *testing.T) {
 	const n = 200
 	s := startT(t, Options{PushDelay: 50 * time.Millisecond})
@@ -107,7 +109,7 @@ func TestMany(t *testing.T) {
 	begin := time.Now()
 	all[0].register("svc", host(1, false, 1))
 	for i, c := range all {
-		eventually(t, fmt.Sprintf("push to client %d", i), func() bool {
+		eventually.True(t, fmt.Sprintf("push to client %d", i), func() bool {
 			hosts, ok := c.sees()
 			return ok && len(hosts) == n-1
 		})
@@ -122,7 +124,7 @@ func TestMany(t *testing.T) {
 	}
 }
 
-// TestSlowWatcher has a watcher that never reads; the others must not notice.
+// TestSlowWatcher checks that a watcher which never reads does not affect others.
 func TestSlowWatcher(t *testing.T) {
 	s := startT(t, Options{})
 	slow := dial(t, s.GRPCAddr(), map[string]any{}, false)
@@ -137,7 +139,7 @@ func TestSlowWatcher(t *testing.T) {
 			bulk[n].Metadata = map[string]string{"bulk": strings.Repeat("x", 1000)}
 		}
 		owner.registerAll("svc", bulk)
-		eventually(t, "push to the quick watcher", func() bool {
+		eventually.True(t, "push to the quick watcher", func() bool {
 			hosts, ok := quick.sees()
 			return ok && len(hosts) == len(bulk) && hosts[0].Weight == float64(i+1)
 		})
@@ -152,7 +154,7 @@ func TestSilentClientIsEjected(t *testing.T) {
 	silent := dial(t, s.GRPCAddr(), map[string]any{}, true)
 	silent.register("svc", host(1, true, 1))
 	k := NewServiceKey("", "G", "svc")
-	eventually(t, "ejection", func() bool { return len(s.Instances(k)) == 0 })
+	eventually.True(t, "ejection", func() bool { return len(s.Instances(k)) == 0 })
 	<-silent.ended
 	if len(silent.pushed("ClientDetectionRequest")) == 0 {
 		t.Error("the client was removed without being asked")
@@ -164,7 +166,7 @@ func TestAnsweringClientIsNotEjected(t *testing.T) {
 	c := dial(t, s.GRPCAddr(), map[string]any{}, true)
 	c.register("svc", host(1, true, 1))
 	for asked := 1; asked <= 3; asked++ {
-		eventually(t, "detection", func() bool { return len(c.pushed("ClientDetectionRequest")) >= asked })
+		eventually.True(t, "detection", func() bool { return len(c.pushed("ClientDetectionRequest")) >= asked })
 		c.send("ClientDetectionResponse", map[string]any{"resultCode": 200})
 	}
 	if got := s.Instances(NewServiceKey("", "G", "svc")); len(got) != 1 {
@@ -179,7 +181,7 @@ func TestStreamEndIsClientEnd(t *testing.T) {
 	if err := c.stream.CloseSend(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "end of the client", func() bool { return len(s.Instances(NewServiceKey("", "G", "svc"))) == 0 })
+	eventually.True(t, "end of the client", func() bool { return len(s.Instances(NewServiceKey("", "G", "svc"))) == 0 })
 }
 
 func TestReferenceTimeGrows(t *testing.T) {
@@ -187,11 +189,11 @@ func TestReferenceTimeGrows(t *testing.T) {
 	c := dial(t, s.GRPCAddr(), map[string]any{}, true)
 	c.watch("svc")
 	c.register("svc", host(1, true, 1))
-	eventually(t, "first push", func() bool { lists, _ := c.shown(); return len(lists) >= 1 })
+	eventually.True(t, "first push", func() bool { lists, _ := c.shown(); return len(lists) >= 1 })
 	for i, d := range []time.Duration{-time.Hour, 0, 2 * time.Hour, -3 * time.Hour} {
 		s.StepClock(d)
 		c.register("svc", host(1, true, float64(i+2)))
-		eventually(t, "push", func() bool { lists, _ := c.shown(); return len(lists) >= i+2 })
+		eventually.True(t, "push", func() bool { lists, _ := c.shown(); return len(lists) >= i+2 })
 	}
 	_, refs := c.shown()
 	for i := 1; i < len(refs); i++ {
@@ -226,7 +228,7 @@ func TestCloseEndsEverything(t *testing.T) {
 	for i := range 5 {
 		c := dial(t, s.GRPCAddr(), map[string]any{}, true)
 		c.watch("svc")
-		c.register("svc", host(uint64(i+1), true, 1)) // leaves a push waiting for an hour
+		c.register("svc", host(uint64(i+1), true, 1)) // a push remains pending for an hour
 		clients = append(clients, c)
 	}
 	s.Stall("", time.Hour)

@@ -5,14 +5,19 @@ import (
 	"fmt"
 	"maps"
 	"strconv"
+	"strings"
+	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 // updateTopic creates a topic or changes its queues.
 func (b *Broker) updateTopic(_ peer, c *Command) *Command {
 	name := c.Fields["topic"]
-	if !validName(name) || isSystem(name) {
+	if !validName(name) {
+		return failure(remoting.CodeInvalidParameter, "the topic[%s] has an illegal name", name)
+	}
+	if isSystem(name) {
 		return failure(remoting.CodeSystemError, "the topic[%s] is illegal", name)
 	}
 	read, write, perm := int(c.Number("readQueueNums")), int(c.Number("writeQueueNums")), int(c.Number("perm"))
@@ -26,7 +31,7 @@ func (b *Broker) updateTopic(_ peer, c *Command) *Command {
 	return answer(remoting.CodeSuccess)
 }
 
-// deleteTopic removes a topic with its messages' index and the offsets on it.
+// deleteTopic deletes a topic with its queues and the offsets for them.
 func (b *Broker) deleteTopic(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -43,7 +48,7 @@ func (b *Broker) deleteTopic(_ peer, c *Command) *Command {
 	return answer(remoting.CodeSuccess)
 }
 
-// checkClient refuses subscriptions that pulls would be refused for.
+// checkClient returns an error for a subscription with which pulls would be refused.
 func (b *Broker) checkClient(_ peer, c *Command) *Command {
 	var req struct {
 		Subscription subscription `json:"subscriptionData"`
@@ -57,15 +62,20 @@ func (b *Broker) checkClient(_ peer, c *Command) *Command {
 	return answer(remoting.CodeSuccess)
 }
 
-// getConfig answers the few settings that clients may want to know.
+// getConfig returns the settings that clients may read.
 func (b *Broker) getConfig(peer, *Command) *Command {
 	a := answer(remoting.CodeSuccess)
-	a.Body = fmt.Appendf(nil, "brokerName=%s\nbrokerClusterName=%s\nautoCreateTopicEnable=%t\nautoCreateSubscriptionGroup=%t\nenablePropertyFilter=%t\n",
-		b.name, b.opts.Cluster, !b.opts.NoAutoTopics, !b.opts.NoAutoGroups, b.opts.PropertyFilter)
+	var levels []string
+	for _, d := range b.opts.Delays {
+		levels = append(levels, fmt.Sprintf("%ds", int(d.Round(time.Second).Seconds())))
+	}
+	a.Body = fmt.Appendf(nil, "brokerName=%s\nbrokerClusterName=%s\nautoCreateTopicEnable=%t\nautoCreateSubscriptionGroup=%t\n"+
+		"enablePropertyFilter=%t\nmessageDelayLevel=%s\n",
+		b.name, b.opts.Cluster, !b.opts.NoAutoTopics, !b.opts.NoAutoGroups, b.opts.PropertyFilter, strings.Join(levels, " "))
 	return a
 }
 
-// runtimeInfo answers the few figures that consoles show of a broker.
+// runtimeInfo returns the values that consoles show for a broker.
 func (b *Broker) runtimeInfo(peer, *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -85,12 +95,13 @@ func (b *Broker) runtimeInfo(peer, *Command) *Command {
 	}})
 }
 
-// noStats answers who asks for a rate. None is measured, and the broker has none either of what is not used.
+// noStats answers requests for rates with an error. The server measures none. A real broker gives
+// the same answer for unused items.
 func noStats(_ peer, c *Command) *Command {
 	return failure(remoting.CodeSystemError, "The stats <%s> <%s> not exist", c.Fields["statsName"], c.Fields["statsKey"])
 }
 
-// topicSettings are a topic's settings, as the broker tells them.
+// topicSettings contains the settings of a topic in the broker's answers.
 type topicSettings struct {
 	Attributes map[string]string `json:"attributes"`
 	Order      bool              `json:"order"`

@@ -4,13 +4,14 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 // Command is a request or an answer.
 type Command = remoting.Command
 
-// RequestName returns the protocol's name of a request code, or the number if it has none here.
+// RequestName returns the protocol's name of a request code, or the number if the name is not
+// known.
 func RequestName(code int) string { return remoting.RequestName(code) }
 
 // answer returns an empty answer with the given code.
@@ -20,7 +21,7 @@ func answer(code int) *Command {
 	}
 }
 
-// failure returns an answer that says what is wrong.
+// failure returns an answer with an error code and a text.
 func failure(code int, format string, args ...any) *Command {
 	a := answer(code)
 	a.Remark = fmt.Sprintf(format, args...)

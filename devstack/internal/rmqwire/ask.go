@@ -4,17 +4,17 @@ import (
 	"maps"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// askLimit is how long a client may take to answer what another asks it through the broker.
+// askLimit is the maximum time for the answer of a client to a request that the broker forwards.
 const askLimit = 10 * time.Second
 
-// runningInfo asks a consumer how it is doing.
+// runningInfo requests status information from a consumer.
 func (b *Broker) runningInfo(p peer, c *Command) *Command { return b.askMember(p, c, nil) }
 
-// consumeDirectly has a consumer handle a stored message at once, as consoles do to try it or to send it again. The
-// answer is the consumer's, with the result.
+// consumeDirectly makes a consumer handle a stored message at once. Consoles use this to test a
+// consumer or to deliver a message again. The answer contains the consumer's result.
 func (b *Broker) consumeDirectly(p peer, c *Command) *Command {
 	m := b.byID(c.Fields["msgId"])
 	if m == nil {
@@ -23,7 +23,7 @@ func (b *Broker) consumeDirectly(p peer, c *Command) *Command {
 	return b.askMember(p, c, m.append(nil))
 }
 
-// askMember passes a request on to the member of a group that it names, and the member's answer back.
+// askMember forwards a request to the group member that it names, and returns the member's answer.
 func (b *Broker) askMember(p peer, c *Command, body []byte) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -23,7 +23,7 @@ func FuzzSplitBatch(f *testing.F) {
 	})
 }
 
-// batchOf is a batch as clients send it; each message has its body as its tag.
+// batchOf returns a batch as clients encode it. Each message has its body as its tag.
 func batchOf(bodies ...string) []byte {
 	var all []byte
 	e := binary.BigEndian

@@ -7,41 +7,42 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 const (
-	defaultTopic  = "TBW102" // exists if topics are created by their first message
+	defaultTopic  = "TBW102" // exists if the first message of a topic creates it
 	scheduleTopic = remoting.ScheduleTopic
 	halfTopic     = remoting.HalfTopic
-	halfGroup     = "CID_RMQ_SYS_TRANS" // as which a broker goes through it
+	halfGroup     = "CID_RMQ_SYS_TRANS" // the group with which a broker reads the half topic
 	retryPrefix   = "%RETRY%"
 	dlqPrefix     = "%DLQ%"
 	permRead      = 4
-	permReadWrite = 6 // that of writing is the clients' to look at
-	permInherit   = 1 // topics are created after its model
-	defaultQueues = 8 // of the default topic: the most that a first message can ask for
+	permReadWrite = 6  // clients check the write permission themselves
+	permInherit   = 1  // new topics are created with the settings of such a topic
+	defaultQueues = 8  // queues of the default topic, and so the maximum for an automatically created topic
+	delayQueues   = 18 // queues of the schedule topic that clients can read, regardless of the number of levels
 )
 
-// Broker is a broker with all that it knows. One lock guards that; handlers take it.
+// Broker is a broker with all of its data. The lock mu guards the data; handlers acquire it.
 type Broker struct {
 	opts   Options
 	name   string
 	clock  *clock
 	faults *faults
-	host   string // where messages are stored: the broker's address
+	host   string // the broker's address, which is a part of the messages' IDs
 	at     *listener
 
 	mu        sync.Mutex
 	topics    map[string]*topic
-	log       []*message // by log offset
+	log       []*message // sorted by log offset
 	logEnd    int64
 	groups    map[string]*group
-	clients   map[peer]string   // client ids, by heartbeats
-	producers map[string][]peer // by their group
-	delivered []int64           // of each delay level: the offset of the first message that still waits
-	halves    []half            // by their age
-	planned   time.Time         // when work is called next; zero: not at all
+	clients   map[peer]string   // client IDs from the heartbeats
+	producers map[string][]peer // by producer group
+	delivered []int64           // by delay level: offset of the first message that is not delivered yet
+	halves    []half            // sorted by age
+	planned   time.Time         // next planned call of work; zero: none
 	locks     map[lockKey]queueLock
 	held      map[queueKey]map[*pull]struct{}
 }
@@ -61,12 +62,12 @@ type queue struct {
 func (q *queue) low() int64 { return q.first }
 func (q *queue) end() int64 { return q.first + int64(len(q.messages)) }
 
-// has reports whether a message that was stored here is still here.
+// has reports whether the queue still contains the message.
 func (q *queue) has(m *message) bool {
 	return m.queueOffset >= q.first && m.queueOffset < q.end() && q.messages[m.queueOffset-q.first] == m
 }
 
-// trim forgets the messages before an offset.
+// trim removes the messages before an offset.
 func (q *queue) trim(offset int64) {
 	if n := min(offset, q.end()) - q.first; n > 0 {
 		q.messages = slices.Clone(q.messages[n:])
@@ -86,7 +87,7 @@ func newBroker(opts Options, name string, clock *clock, faults *faults, host str
 		producers: map[string][]peer{}, delivered: make([]int64, len(opts.Delays)),
 		locks: map[lockKey]queueLock{}, held: map[queueKey]map[*pull]struct{}{},
 	}
-	b.setTopic(scheduleTopic, len(opts.Delays), permReadWrite)
+	b.setTopic(scheduleTopic, delayQueues, permReadWrite).at(max(len(opts.Delays)-1, 0))
 	b.setTopic(halfTopic, 1, permReadWrite)
 	if !opts.NoAutoTopics {
 		b.setTopic(defaultTopic, defaultQueues, permReadWrite|permInherit)
@@ -94,12 +95,13 @@ func newBroker(opts Options, name string, clock *clock, faults *faults, host str
 	return b
 }
 
-// handlers is what the broker serves.
+// handlers returns the handlers of the requests that the broker supports.
 func (b *Broker) handlers() map[int]handler {
 	return map[int]handler{
 		remoting.ReqSendMessage: b.sendLong, remoting.ReqSendMessageV2: b.sendShort, remoting.ReqSendBatch: b.sendShort,
 		remoting.ReqSendMessageBack: b.sendBack, remoting.ReqEndTransaction: b.endTransaction,
 		remoting.ReqPullMessage: b.pull, remoting.ReqViewMessage: b.viewMessage, remoting.ReqQueryMessage: b.queryMessage,
+		remoting.ReqQueryConsumeQueue: b.queryIndex,
 
 		remoting.ReqQueryConsumerOffset: b.queryOffset, remoting.ReqUpdateConsumerOffset: b.updateOffset,
 		remoting.ReqGetMaxOffset: b.maxOffset, remoting.ReqGetMinOffset: b.minOffset, remoting.ReqSearchOffset: b.searchOffset,
@@ -121,7 +123,8 @@ func (b *Broker) handlers() map[int]handler {
 	}
 }
 
-// setTopic makes a topic have at least the given number of queues. Queues are never taken away, their messages stay.
+// setTopic creates or changes a topic so that it has the given number of queues. It never deletes
+// queues, so their messages are kept.
 func (b *Broker) setTopic(name string, queues, perm int) *topic {
 	t := b.topics[name]
 	if t == nil {
@@ -135,7 +138,16 @@ func (b *Broker) setTopic(name string, queues, perm int) *topic {
 	return t
 }
 
-// queueOf returns the queue that a request names; nil if there is none.
+// at returns a queue and creates it if the topic does not have it. The broker stores retries and
+// delayed messages in the queue that they name, even if clients cannot read it.
+func (t *topic) at(id int) *queue {
+	for len(t.queues) <= id {
+		t.queues = append(t.queues, &queue{})
+	}
+	return t.queues[id]
+}
+
+// queueOf returns the queue that a request names, or nil if it does not exist.
 func (b *Broker) queueOf(c *Command) (*queue, queueKey) {
 	key := queueKey{c.Fields["topic"], int(c.Number("queueId"))}
 	t := b.topics[key.topic]
@@ -145,9 +157,10 @@ func (b *Broker) queueOf(c *Command) (*queue, queueKey) {
 	return t.queues[key.queue], key
 }
 
-// store appends a message to its queue, whose topic exists, and wakes the pulls that wait for it.
+// store appends a message to its queue and answers the pulls that wait for it. The topic must
+// exist.
 func (b *Broker) store(m *message) {
-	q := b.topics[m.topic].queues[m.queue]
+	q := b.topics[m.topic].at(m.queue)
 	m.text = m.properties.encode()
 	m.queueOffset, m.logOffset = q.end(), b.logEnd
 	m.stored, m.storeHost = b.clock.now().UnixMilli(), b.host
@@ -166,7 +179,8 @@ func (b *Broker) lookUp(offset int64) *message {
 	return b.log[i]
 }
 
-// isSystem reports whether a topic is the broker's own. Clients may write to the default topic, oddly.
+// isSystem reports whether a topic is internal to the broker. Clients may nevertheless write to the
+// default topic, as on a real broker.
 func isSystem(name string) bool {
 	return name == scheduleTopic || name == halfTopic || name == defaultTopic
 }

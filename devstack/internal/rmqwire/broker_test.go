@@ -11,10 +11,10 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// fakePeer records what it is sent.
+// fakePeer records the requests and answers that it receives.
 type fakePeer struct {
 	dead bool
 
@@ -35,7 +35,7 @@ func (p *fakePeer) send(*Command) {
 	p.notices++
 }
 
-// noticed is how often something was sent without being asked.
+// noticed returns the number of received requests.
 func (p *fakePeer) noticed() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -48,7 +48,7 @@ func (p *fakePeer) reply(_, a *Command) {
 	p.replies = append(p.replies, a)
 }
 
-// answers returns what came later than the call.
+// answers returns the answers that arrived after the call.
 func (p *fakePeer) answers() []*Command {
 	synctest.Wait()
 	p.mu.Lock()
@@ -56,13 +56,13 @@ func (p *fakePeer) answers() []*Command {
 	return slices.Clone(p.replies)
 }
 
-// bench is a broker without a network, in a bubble of fake time.
+// bench is a broker without a network, in a synctest bubble.
 type bench struct {
 	t *testing.T
 	*Broker
 }
 
-// inBubble runs a test with a broker whose clock runs in fake time.
+// inBubble runs a test with a broker in a synctest bubble.
 func inBubble(t *testing.T, opts Options, test func(bench)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -75,7 +75,7 @@ func inBubble(t *testing.T, opts Options, test func(bench)) {
 		b.CreateTopic("orders", 2)
 		done := make(chan struct{})
 		go func() { defer close(done); c.run(t.Context()) }()
-		t.Cleanup(func() { <-done }) // the context ends before
+		t.Cleanup(func() { <-done }) // the context ends first
 		test(b)
 	})
 }
@@ -251,7 +251,8 @@ func TestDelayLevels(t *testing.T) {
 			{time.Second - 1, []string{"level 0", "level -3"}},
 			{1, []string{"level 0", "level -3", "level 1"}},
 			{4 * time.Second, []string{"level 0", "level -3", "level 1", "level 2"}},
-			{25 * time.Second, []string{"level 0", "level -3", "level 1", "level 2", "level 9"}}, // the last level there is
+			// The last existing level.
+			{25 * time.Second, []string{"level 0", "level -3", "level 1", "level 2", "level 9"}},
 		}
 		for _, step := range steps {
 			time.Sleep(step.sleep)
@@ -295,7 +296,7 @@ func TestSendBack(t *testing.T) {
 		}
 		first := b.Messages("orders")[0]
 		back(first, 0)
-		time.Sleep(10 * time.Second) // level 3
+		time.Sleep(10 * time.Second) // the delay of level 3
 		synctest.Wait()
 		if n := len(b.Messages("%RETRY%g")); n != 1 {
 			t.Fatalf("%d retries after 10 s, want 1", n)
@@ -305,7 +306,7 @@ func TestSendBack(t *testing.T) {
 			p["colour"] != "blue" || p["DELAY"] != "3" || second.Stored == first.Stored {
 			t.Errorf("the retry is %+v", second)
 		}
-		back(second, 1) // a level of the consumer's choice
+		back(second, 1) // the consumer chooses the delay level
 		time.Sleep(time.Second)
 		synctest.Wait()
 		third := b.Messages("%RETRY%g")[1]

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// clock is the server's own clock: the machine's, moved by an offset that a test may step. Its agenda holds what is
-// due later; stepping the clock makes it due sooner or later.
+// clock is the server's own clock: the machine's clock plus an offset that tests can change. Its
+// agenda contains functions to call at a later time. A change of the offset also affects them.
 type clock struct {
 	mu     sync.Mutex
 	offset time.Duration
 	due    agenda
 	serial uint64
-	wake   chan struct{} // holds one signal that the agenda or the offset has changed
+	wake   chan struct{} // capacity 1; signals that the agenda or the offset has changed
 }
 
 func newClock() *clock { return &clock{wake: make(chan struct{}, 1)} }
@@ -32,7 +32,8 @@ func (c *clock) step(d time.Duration) {
 	c.signal()
 }
 
-// at has do called by run once the clock shows t. Equal times are served in the order of the calls.
+// at schedules a call of do by run at the clock's time t. Calls with equal times run in the order
+// in which they were scheduled.
 func (c *clock) at(t time.Time, do func()) {
 	c.mu.Lock()
 	c.serial++
@@ -48,7 +49,7 @@ func (c *clock) signal() {
 	}
 }
 
-// run calls what is due, one after the other, until the context ends.
+// run calls the functions that are due, one after the other, until ctx ends.
 func (c *clock) run(ctx context.Context) {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -68,7 +69,8 @@ func (c *clock) run(ctx context.Context) {
 	}
 }
 
-// next takes the first appointment off the agenda if it is due, else it says how long to wait.
+// next removes and returns the first function of the agenda if it is due. Otherwise it returns the
+// time to wait.
 func (c *clock) next() (do func(), wait time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

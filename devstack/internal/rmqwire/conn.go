@@ -8,33 +8,40 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// writeTimeout is how long a client may leave what it is sent unread.
+// writeTimeout is the time after which a connection is closed if the client does not read.
 const writeTimeout = 30 * time.Second
 
-// peer is the other end of a connection, as handlers see it.
+// tlsHandshake is the first byte of a TLS connection. A frame begins with 0, because its length is
+// below 16 MB.
+const tlsHandshake = 0x16
+
+// peer is the client's end of a connection, as handlers see it.
 type peer interface {
-	// send queues a request of the broker's own. It never blocks and tells nothing of a peer that is gone.
+	// send queues a request of the broker. It never blocks, and it does not report whether the
+	// client is still connected.
 	send(c *Command)
-	// ask queues a request that wants an answer, which is handed on. The request is forgotten if forget is called before
-	// or the connection ends; forget reports whether it was still open.
+	// ask queues a request that expects an answer, and passes the answer to answered. The request
+	// ends without an answer if the connection ends or if the caller calls forget. forget reports
+	// whether the request was still pending.
 	ask(c *Command, answered func(*Command)) (forget func() bool)
-	// reply queues the answer to a request, as send does.
+	// reply queues the answer to a request, in the same way as send.
 	reply(request, answer *Command)
-	// alive reports whether the connection has not ended yet.
+	// alive reports whether the connection is open.
 	alive() bool
-	// addr is the peer's address.
+	// addr returns the client's address.
 	addr() string
-	// cut ends the connection.
+	// cut closes the connection.
 	cut()
 }
 
-// listener accepts connections for one table of handlers. It can turn connections away while it keeps its port.
+// listener accepts connections for one set of handlers. It can refuse connections while it keeps
+// its port.
 type listener struct {
 	s        *Server
-	broker   *Broker // nil at the name server
+	broker   *Broker // nil for the name server
 	socket   net.Listener
 	handlers map[int]handler
 
@@ -86,7 +93,7 @@ func (l *listener) refuse(on bool) {
 	}
 }
 
-// refusing reports whether connections are turned away.
+// refusing reports whether connections are refused.
 func (l *listener) refusing() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -101,7 +108,7 @@ func (l *listener) close() {
 	l.cut(func(*conn) bool { return true })
 }
 
-// cut resets the connections that match.
+// cut resets the connections for which match returns true, and returns their number.
 func (l *listener) cut(match func(*conn) bool) (n int) {
 	for _, c := range l.open() {
 		if match(c) {
@@ -122,16 +129,17 @@ func (l *listener) open() []*conn {
 	return all
 }
 
-// conn is one client's connection: a reader that serves its requests one after the other, and a writer.
+// conn is the connection of a client. One goroutine reads and handles its requests one after the
+// other, and another one writes.
 type conn struct {
 	listener *listener
 	socket   net.Conn
 
 	mu     sync.Mutex
 	queue  []*Command
-	asked  map[int32]func(*Command) // what the client has not answered yet
+	asked  map[int32]func(*Command) // requests that the client has not answered yet
 	opaque int32
-	wake   chan struct{} // holds one signal that the queue has changed
+	wake   chan struct{} // capacity 1; signals that the queue has changed
 	once   sync.Once
 	gone   chan struct{} // closed by cut
 }
@@ -157,7 +165,8 @@ func (c *conn) send(cmd *Command) {
 	}
 }
 
-// cut resets the connection as a killed process would, and the broker forgets what it held for it.
+// cut resets the connection, as for a killed process, and removes the client's data from the
+// broker.
 func (c *conn) cut() { c.end(true) }
 
 func (c *conn) end(reset bool) {
@@ -179,6 +188,10 @@ func (c *conn) end(reset bool) {
 func (c *conn) read() {
 	defer c.end(false)
 	r := bufio.NewReader(c.socket)
+	if first, err := r.Peek(1); err == nil && first[0] == tlsHandshake {
+		c.listener.s.opts.Logger.Warn("the development RocketMQ has no TLS, which a client wants", "client", c.addr())
+		return
+	}
 	for {
 		cmd, err := remoting.ReadCommand(r)
 		if err != nil {
@@ -206,6 +219,7 @@ func (c *conn) write() {
 		}
 		_ = c.socket.SetWriteDeadline(time.Now().Add(writeTimeout))
 		for _, cmd := range c.outbound() {
+			cmd.Binary = c.listener.s.opts.BinaryHeaders
 			frame, err := cmd.Encode()
 			if err != nil {
 				c.listener.s.opts.Logger.Error("the development RocketMQ cannot answer", "client", c.addr(), "error", err)
@@ -234,7 +248,7 @@ func (c *conn) ask(cmd *Command, answered func(*Command)) (forget func() bool) {
 	return func() bool { return c.take(cmd.Opaque) != nil }
 }
 
-// take returns what waits for the answer to a request, once.
+// take removes and returns the function that waits for the answer to a request.
 func (c *conn) take(opaque int32) func(*Command) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

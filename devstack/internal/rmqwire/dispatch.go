@@ -3,10 +3,10 @@ package rmqwire
 import (
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// dispatch serves one request: first the faults, then its handler.
+// dispatch handles one request. It applies the faults first and then calls the handler.
 func (s *Server) dispatch(c *conn, cmd *Command) {
 	a, cut := s.faults.intercept(cmd, c.describe)
 	switch {
@@ -32,7 +32,7 @@ func (s *Server) dispatch(c *conn, cmd *Command) {
 	}
 }
 
-// describe tells who is at the other end.
+// describe returns the description of the connection.
 func (c *conn) describe() Conn {
 	if b := c.listener.broker; b != nil {
 		return b.describe(c)
@@ -40,7 +40,7 @@ func (c *conn) describe() Conn {
 	return Conn{Addr: c.addr()}
 }
 
-// reply implements [peer]: the answer passes the faults.
+// reply implements [peer]. It applies the faults for answers.
 func (c *conn) reply(request, a *Command) {
 	if request.IsOneWay() {
 		return
@@ -50,7 +50,7 @@ func (c *conn) reply(request, a *Command) {
 	switch s.faults.answering(request.Code) {
 	case loseAnswer:
 	case cutInstead:
-		s.running.Go(c.cut) // not here: the caller may hold the broker's lock, which the end of a connection takes
+		s.running.Go(c.cut) // in a goroutine: the caller may hold the broker's lock, which cut needs
 	case answerLate:
 		s.running.Go(func() { s.late(c, request.Code, a) })
 	default:
@@ -58,7 +58,7 @@ func (c *conn) reply(request, a *Command) {
 	}
 }
 
-// late sends an answer when its delay has passed or the test has ended it.
+// late sends an answer after its delay, or when the test ends the delay.
 func (s *Server) late(c *conn, code int, a *Command) {
 	begin := time.Now()
 	for {

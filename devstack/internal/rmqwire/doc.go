@@ -1,8 +1,10 @@
-// Package rmqwire is a RocketMQ name server and a broker in memory, for development and tests: the remoting protocol
-// (frames with a JSON header), topics with their queues, consumer groups, offsets, long polling, retries and delays,
-// as far as rocketmq-client-go v2 uses them. The package devstack/rocketmq is its public face.
+// Package rmqwire implements an in-memory RocketMQ name server with its brokers for development and
+// tests. It covers the parts of the remoting protocol that rocketmq-client-go v2 uses: topics with
+// their queues, consumer groups, offsets, long polling, retries and delays. The package
+// devstack/rocketmq is its public API.
 //
-// Who holds which lock: [Server.mu] guards everything that the broker knows (topics, log, groups, offsets, locks, held
-// pulls); the faults, the agenda and each connection's outbound queue have their own, which are taken last and never
-// around a call of the broker. Answers are queued to a connection's writer and thus never block a handler.
+// Locks: Broker.mu guards all data of a broker (topics, log, groups, offsets, queue locks, waiting
+// pulls). The faults, the clock and each connection have their own locks. They are acquired last,
+// and never held during a call of the broker. Answers are queued for the writer of a connection, so
+// they never block a handler.
 package rmqwire

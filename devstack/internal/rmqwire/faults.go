@@ -8,17 +8,17 @@ import (
 
 // Conn describes a connection to a broker or to the name server.
 type Conn struct {
-	// Broker is the broker's name; empty for a connection to the name server.
+	// Broker is the name of the broker, or empty for a connection to the name server.
 	Broker string
 	// Addr is the client's address.
 	Addr string
-	// ClientID is what its heartbeats say; empty before the first.
+	// ClientID is the ID in the client's heartbeats. It is empty before the first heartbeat.
 	ClientID string
-	// Groups are the consumer groups that it is a member of, in order.
+	// Groups contains the consumer groups in which the client is a member, sorted.
 	Groups []string
 }
 
-// Request is a request as a control function sees it. Nothing in it may be changed.
+// Request is a request that is passed to a function of [Server.Control]. It must not be changed.
 type Request struct {
 	Code   int
 	Conn   Conn
@@ -26,13 +26,13 @@ type Request struct {
 	Body   []byte
 }
 
-// Verdict is what a control function decides.
+// Verdict is the decision of a function of [Server.Control].
 type Verdict struct {
 	// Refuse answers with Code and Remark and does not apply the request.
 	Refuse bool
 	Code   int
 	Remark string
-	// Cut cuts the connection instead; the request is not applied.
+	// Cut closes the connection instead of answering. The request is not applied.
 	Cut bool
 }
 
@@ -48,21 +48,21 @@ const (
 // anyCode stands for all request codes.
 const anyCode = 0
 
-// faults holds what a test has asked to go wrong, by request code.
+// faults contains the faults that a test has requested, by request code.
 type faults struct {
 	mu       sync.Mutex
 	refuse   map[int]*refusal
 	lose     map[int]int
 	cut      map[int]int
 	stall    map[int]time.Duration
-	changed  chan struct{} // closed when a stall changes, so that waiting answers look again
+	changed  chan struct{} // closed when a stall changes, to wake waiting answers
 	controls map[int]func(Request) Verdict
-	hidden   map[string]bool // groups
-	notices  int             // notices to members still to be lost; negative: all
+	hidden   map[string]bool // hidden groups
+	notices  int             // number of notifications to drop; negative: all
 }
 
 type refusal struct {
-	left int // negative: for ever
+	left int // number of requests to refuse; negative: all
 	code int
 }
 
@@ -73,7 +73,8 @@ func newFaults() *faults {
 	}
 }
 
-// intercept returns the answer if a fault gives one instead of the handler, or that the connection is to be cut.
+// intercept returns the answer if a fault replaces the handler. cut reports whether to close the
+// connection instead.
 func (f *faults) intercept(c *Command, from func() Conn) (a *Command, cut bool) {
 	if control := f.control(c.Code); control != nil {
 		v := control(Request{Code: c.Code, Conn: from(), Fields: maps.Clone(c.Fields), Body: c.Body})
@@ -104,7 +105,7 @@ func (f *faults) control(code int) func(Request) Verdict {
 	return f.controls[anyCode]
 }
 
-// answering says what happens to an answer, and counts it.
+// answering returns the fault for an answer and updates its counter.
 func (f *faults) answering(code int) answerFault {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -119,7 +120,8 @@ func (f *faults) answering(code int) answerFault {
 	return answerNow
 }
 
-// spend takes one off a positive count and reports whether there was one. A negative count has no end.
+// spend decrements a positive counter and reports whether the fault applies. A negative counter
+// applies without limit.
 func spend(counts map[int]int, code int) bool {
 	n := counts[code]
 	if n > 0 {
@@ -140,7 +142,7 @@ func (f *faults) isHidden(group string) bool {
 	return f.hidden[group]
 }
 
-// loseNotice reports whether the notice at hand is to be lost.
+// loseNotice reports whether to drop the current notification.
 func (f *faults) loseNotice() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -151,18 +153,20 @@ func (f *faults) loseNotice() bool {
 	return f.notices < 0
 }
 
-// RefuseRequests answers the next n requests of a code (0: any) with the given answer code and does not apply them. A
-// negative n refuses all until n is 0.
+// RefuseRequests answers the next n requests with the given code (0: any) with an error code and
+// does not apply them. A negative n refuses all requests until the next call with n = 0.
 func (s *Server) RefuseRequests(code, n, answerCode int) {
 	s.faults.mu.Lock()
 	defer s.faults.mu.Unlock()
 	s.faults.refuse[code] = &refusal{n, answerCode}
 }
 
-// LoseAnswers applies the next n requests of a code (0: any) and never answers them. A negative n loses all until n is 0.
+// LoseAnswers applies the next n requests with the given code (0: any) but does not answer them. A
+// negative n applies until the next call with n = 0.
 func (s *Server) LoseAnswers(code, n int) { s.faults.set(s.faults.lose, code, n) }
 
-// CutOnAnswer applies the next n requests of a code (0: any) and cuts the connection instead of answering.
+// CutOnAnswer applies the next n requests with the given code (0: any) and closes the connection
+// instead of answering.
 func (s *Server) CutOnAnswer(code, n int) { s.faults.set(s.faults.cut, code, n) }
 
 func (f *faults) set(counts map[int]int, code, n int) {
@@ -171,8 +175,8 @@ func (f *faults) set(counts map[int]int, code, n int) {
 	counts[code] = n
 }
 
-// Stall delays the answers to a code (0: any) while the requests take effect at once. Zero ends it, also for answers
-// that are waiting.
+// Stall delays the answers to requests with the given code (0: any). The requests themselves take
+// effect at once. Zero ends the delay, also for answers that are already waiting.
 func (s *Server) Stall(code int, d time.Duration) {
 	f := s.faults
 	f.mu.Lock()
@@ -182,16 +186,17 @@ func (s *Server) Stall(code int, d time.Duration) {
 	f.changed = make(chan struct{})
 }
 
-// Control sets a function that sees each request of a code (0: of any without its own) before the server does; nil
-// removes it. It may block, which blocks that connection alone.
+// Control sets a function that the server calls before it handles a request with the given code. 0
+// applies to all codes without their own function. A nil function removes the current one. fn may
+// block, which delays only that connection.
 func (s *Server) Control(code int, fn func(Request) Verdict) {
 	s.faults.mu.Lock()
 	defer s.faults.mu.Unlock()
 	s.faults.controls[code] = fn
 }
 
-// HideGroup makes the broker not know a group, as if it had not been created and could not be: heartbeats for it are
-// passed over in silence, pulls are refused. Members leave.
+// HideGroup makes the brokers behave as if a group had never been created and could not be created,
+// while on is true. Heartbeats for it are ignored, pulls are refused, and its members are removed.
 func (s *Server) HideGroup(group string, on bool) {
 	s.faults.mu.Lock()
 	s.faults.hidden[group] = on
@@ -203,7 +208,8 @@ func (s *Server) HideGroup(group string, on bool) {
 	}
 }
 
-// LoseNotices drops the next n notices of changed members. A negative n drops all until n is 0.
+// LoseNotices drops the next n notifications about changed members. A negative n drops all
+// notifications until the next call with n = 0.
 func (s *Server) LoseNotices(n int) {
 	s.faults.mu.Lock()
 	defer s.faults.mu.Unlock()

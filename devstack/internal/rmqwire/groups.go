@@ -6,44 +6,44 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
-	"github.com/bluegreen-go/bluegreen/internal/sql92"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/sql92"
 )
 
-// group is a consumer group: what it has consumed, and who its members are.
+// group is a consumer group with its offsets and members.
 type group struct {
 	name      string
-	settings  *groupSettings // nil: the broker does not know the group, only what is left of it
+	settings  *groupSettings // nil: the group does not exist, but some of its data remains
 	offsets   map[queueKey]int64
-	reset     map[queueKey]int64 // offsets that were set from outside, until the next pull
+	reset     map[queueKey]int64 // offsets that an operator has set, until the next pull
 	members   map[peer]*member
-	order     []peer // members in the order in which they came
+	order     []peer // members in the order in which they joined
 	subs      map[string]subscription
-	kind      string // as heartbeats say: CONSUME_PASSIVELY …
+	kind      string // from the heartbeats: CONSUME_PASSIVELY …
 	model     string
 	fromWhere string
 }
 
 type member struct {
 	clientID string
-	last     time.Time // of its last heartbeat, on the machine's clock
+	last     time.Time // time of the last heartbeat, on the machine's clock
 }
 
-// subscription is what a group wants of a topic.
+// subscription is a group's subscription to a topic.
 type subscription struct {
 	Topic   string          `json:"topic"`
 	Text    string          `json:"subString"`
 	Kind    string          `json:"expressionType"`
 	Version int64           `json:"subVersion"`
-	TagSet  json.RawMessage `json:"tagsSet,omitempty"` // what the client makes of Text, for consoles
+	TagSet  json.RawMessage `json:"tagsSet,omitempty"` // the client's analysis of Text, for consoles
 	CodeSet json.RawMessage `json:"codeSet,omitempty"`
 	Class   bool            `json:"classFilterMode"`
-	tags    []string        // nil: all
+	tags    []string        // nil: all tags
 	sql     *sql92.Expression
-	bad     error // why there is none
+	bad     error // why the expression is invalid
 }
 
-// compile reads the tags out of an expression such as "a || b", or compiles one of SQL.
+// compile parses the tags of an expression such as "a || b", or compiles an SQL expression.
 func (s subscription) compile() subscription {
 	s.tags, s.sql, s.bad = nil, nil, nil
 	if s.bySQL() {
@@ -84,7 +84,8 @@ type heartbeat struct {
 	} `json:"producerDataSet"`
 }
 
-// groupFor returns a group, which it creates if the broker does that and the group is not hidden; else nil.
+// groupFor returns a group. It creates a missing group if the broker is configured to do so. It
+// returns nil if there is no group or if it is hidden.
 func (b *Broker) groupFor(name string) *group {
 	if b.faults.isHidden(name) {
 		return nil
@@ -98,7 +99,7 @@ func (b *Broker) groupFor(name string) *group {
 	return b.setGroup(name)
 }
 
-// setGroup makes the broker know a group.
+// setGroup creates a group if it does not exist.
 func (b *Broker) setGroup(name string) *group {
 	g := b.group(name)
 	if g.settings == nil {
@@ -107,7 +108,7 @@ func (b *Broker) setGroup(name string) *group {
 	return g
 }
 
-// group returns what there is of a group, known or not.
+// group returns the data of a group, whether the group exists or not.
 func (b *Broker) group(name string) *group {
 	g := b.groups[name]
 	if g == nil {
@@ -120,7 +121,7 @@ func (b *Broker) group(name string) *group {
 	return g
 }
 
-// offset returns what a group has committed, -1 for nothing. A nil group has committed nothing.
+// offset returns the committed offset of a group, or -1 if there is none. g may be nil.
 func (g *group) offset(key queueKey) int64 {
 	if g != nil {
 		if offset, ok := g.offsets[key]; ok {
@@ -130,7 +131,8 @@ func (g *group) offset(key queueKey) int64 {
 	return -1
 }
 
-// heartbeat registers a client's consumers. A group that is not known is passed over in silence, as the broker does.
+// heartbeat registers a client's consumers and producers. It ignores missing groups, as a real
+// broker does.
 func (b *Broker) heartbeat(p peer, c *Command) *Command {
 	var beat heartbeat
 	if err := json.Unmarshal(c.Body, &beat); err != nil {
@@ -164,7 +166,7 @@ func (b *Broker) heartbeat(p peer, c *Command) *Command {
 	return answer(remoting.CodeSuccess)
 }
 
-// join reports whether the member is new.
+// join adds or updates a member and reports whether it is new.
 func (g *group) join(p peer, clientID string) bool {
 	m := g.members[p]
 	joined := m == nil
@@ -177,7 +179,7 @@ func (g *group) join(p peer, clientID string) bool {
 	return joined
 }
 
-// subscribe takes over the newest expressions and reports whether the set of topics has changed.
+// subscribe stores the newest subscriptions and reports whether the set of topics has changed.
 func (g *group) subscribe(subs []subscription) (changed bool) {
 	named := map[string]bool{}
 	for _, s := range subs {
@@ -197,7 +199,7 @@ func (g *group) subscribe(subs []subscription) (changed bool) {
 	return changed
 }
 
-// notify tells all members of a group that its members have changed.
+// notify sends all members of a group the notification that the members have changed.
 func (b *Broker) notify(g *group) {
 	if g.settings != nil && !g.settings.NotifyChanges {
 		return
@@ -213,7 +215,7 @@ func (b *Broker) notify(g *group) {
 	}
 }
 
-// quit reports whether p was a member.
+// quit removes a member and reports whether p was one.
 func (g *group) quit(p peer) bool {
 	if g.members[p] == nil {
 		return false
@@ -226,7 +228,7 @@ func (g *group) quit(p peer) bool {
 	return true
 }
 
-// leave forgets a connection that has ended; the groups' other members are told.
+// leave removes a closed connection and notifies the other members of its groups.
 func (b *Broker) leave(p peer) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -258,7 +260,7 @@ func (b *Broker) unregister(p peer, c *Command) *Command {
 	return answer(remoting.CodeSuccess)
 }
 
-// dismiss forgets a producer of a group.
+// dismiss removes a producer from a group.
 func (b *Broker) dismiss(group string, p peer) {
 	b.producers[group] = slices.DeleteFunc(b.producers[group], func(o peer) bool { return o == p })
 	if len(b.producers[group]) == 0 {
@@ -266,7 +268,7 @@ func (b *Broker) dismiss(group string, p peer) {
 	}
 }
 
-// dropGroup lets all members of a group go, untold.
+// dropGroup removes all members of a group without notifying them.
 func (b *Broker) dropGroup(name string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -277,7 +279,7 @@ func (b *Broker) dropGroup(name string) {
 	}
 }
 
-// silent returns the members without a heartbeat for the given time.
+// silent returns the members without a heartbeat during the given time.
 func (b *Broker) silent(limit time.Duration) (all []peer) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -291,7 +293,7 @@ func (b *Broker) silent(limit time.Duration) (all []peer) {
 	return all
 }
 
-// clientIDs lists the members; one that is connected twice is there twice.
+// clientIDs returns the client IDs of the members. A client with two connections occurs twice.
 func (g *group) clientIDs() []string {
 	ids := make([]string, 0, len(g.order))
 	for _, p := range g.order {
@@ -310,7 +312,7 @@ func (b *Broker) members(_ peer, c *Command) *Command {
 	return failure(remoting.CodeSystemError, "no consumer for this group, %s", name)
 }
 
-// connection is a client, as consoles show it.
+// connection describes a client for consoles.
 type connection struct {
 	ClientAddr string `json:"clientAddr"`
 	ClientID   string `json:"clientId"`
@@ -322,7 +324,7 @@ func (b *Broker) connection(p peer) connection {
 	return connection{p.addr(), b.clients[p], remoting.Language, remoting.Version}
 }
 
-// producerConnections describes the producers of a group.
+// producerConnections returns the producers of a group.
 func (b *Broker) producerConnections(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -337,7 +339,7 @@ func (b *Broker) producerConnections(_ peer, c *Command) *Command {
 	return jsonAnswer(map[string]any{"connectionSet": all})
 }
 
-// connections describes a group's members and what they want.
+// connections returns the members of a group and their subscriptions.
 func (b *Broker) connections(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 func TestMembersComeAndGo(t *testing.T) {
@@ -18,7 +18,7 @@ func TestMembersComeAndGo(t *testing.T) {
 			t.Errorf("%d notices after two equal heartbeats, want 1", one.noticed())
 		}
 		b.beat(two, "c2", "g", "orders")
-		b.beat(two, "c2", "g", "orders", "more") // another topic
+		b.beat(two, "c2", "g", "orders", "more") // one more topic
 		if one.noticed() != 3 || two.noticed() != 2 {
 			t.Errorf("%d and %d notices, want 3 and 2", one.noticed(), two.noticed())
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Queue names a queue.
+// Queue identifies a queue.
 type Queue struct {
 	Topic string
 	ID    int
@@ -18,9 +18,9 @@ type Message struct {
 	ID         string
 	Body       []byte
 	Properties map[string]string
-	// Reconsumed is how often it has been sent back.
+	// Reconsumed is the number of times that the message has been sent back.
 	Reconsumed int
-	// Born and Stored are milliseconds since 1970, by the producer's and by the server's clock.
+	// Born and Stored are milliseconds since 1970, by the clock of the producer and of the server.
 	Born, Stored int64
 }
 
@@ -43,7 +43,7 @@ func newMessage(m *message) Message {
 	}
 }
 
-// Messages returns a topic's messages, queue by queue.
+// Messages returns the messages of a topic, grouped by queue.
 func (b *Broker) Messages(topic string) []Message {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -60,21 +60,21 @@ func (b *Broker) Messages(topic string) []Message {
 	return all
 }
 
-// Topics returns the names of all topics but the broker's own, in order.
+// Topics returns the names of all topics except for the broker's internal ones, sorted.
 func (b *Broker) Topics() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(b.topics)), isSystem)
 }
 
-// Groups returns the names of all consumer groups, in order.
+// Groups returns the names of all consumer groups, sorted.
 func (b *Broker) Groups() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(b.groups)), func(name string) bool { return b.groups[name].settings == nil })
 }
 
-// Offsets returns what a group has committed: the offset of the next message for each queue.
+// Offsets returns the committed offsets of a group: the offset of the next message for each queue.
 func (b *Broker) Offsets(group string) map[Queue]int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -100,7 +100,7 @@ func (b *Broker) MaxOffsets(topic string) map[Queue]int64 {
 	return all
 }
 
-// Members returns a group's members in the order in which they came.
+// Members returns the members of a group in the order in which they joined.
 func (b *Broker) Members(group string) []Member {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -113,7 +113,7 @@ func (b *Broker) Members(group string) []Member {
 	return all
 }
 
-// Locks returns who holds which queue of a group.
+// Locks returns the client IDs that hold the queue locks of a group.
 func (b *Broker) Locks(group string) map[Queue]string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -127,7 +127,7 @@ func (b *Broker) Locks(group string) map[Queue]string {
 	return all
 }
 
-// CreateTopic makes a topic have the given number of queues.
+// CreateTopic creates a topic, or changes its number of queues.
 func (b *Broker) CreateTopic(name string, queues int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -141,7 +141,8 @@ func (b *Broker) CreateGroup(name string) {
 	b.setGroup(name)
 }
 
-// Trim forgets the messages of a topic's queues before the newest keep, as a broker does with old ones.
+// Trim removes the messages of a topic except for the newest keep ones of each queue, as a broker
+// does with old messages.
 func (b *Broker) Trim(topic string, keep int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -152,7 +153,7 @@ func (b *Broker) Trim(topic string, keep int) {
 	}
 }
 
-// describe tells who is at the other end of a connection.
+// describe returns the description of a connection.
 func (b *Broker) describe(p peer) Conn {
 	b.mu.Lock()
 	defer b.mu.Unlock()

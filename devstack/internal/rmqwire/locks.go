@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// lockLife is how long a queue stays locked if the lock is not renewed.
+// lockLife is the time after which a queue lock expires unless it is renewed.
 const lockLife = time.Minute
 
 type lockKey struct {
@@ -20,7 +20,7 @@ type queueLock struct {
 	last     time.Time // on the server's clock
 }
 
-// mqueue names a queue on the wire.
+// mqueue identifies a queue in requests and answers.
 type mqueue struct {
 	Topic  string `json:"topic"`
 	Broker string `json:"brokerName"`
@@ -33,8 +33,8 @@ type lockRequest struct {
 	Queues   []mqueue `json:"mqSet"`
 }
 
-// lockQueues gives a client the queues that nobody else holds, and answers which they are. The client's identity is
-// what the body says, whoever asks.
+// lockQueues locks the queues that no other client holds, and returns them. The client ID comes
+// from the body, regardless of the connection.
 func (b *Broker) lockQueues(_ peer, c *Command) *Command {
 	var req lockRequest
 	if err := json.Unmarshal(c.Body, &req); err != nil {
@@ -56,6 +56,17 @@ func (b *Broker) lockQueues(_ peer, c *Command) *Command {
 	return jsonAnswer(map[string]any{"lockOKMQSet": granted})
 }
 
+// hasLocks reports whether a member of the group holds a queue lock.
+func (b *Broker) hasLocks(group string) bool {
+	now := b.clock.now()
+	for key, lock := range b.locks {
+		if key.group == group && now.Sub(lock.last) <= lockLife {
+			return true
+		}
+	}
+	return false
+}
+
 func (b *Broker) unlockQueues(_ peer, c *Command) *Command {
 	var req lockRequest
 	if err := json.Unmarshal(c.Body, &req); err != nil {
@@ -72,7 +83,7 @@ func (b *Broker) unlockQueues(_ peer, c *Command) *Command {
 	return answer(remoting.CodeSuccess)
 }
 
-// dropLocks forgets all locks, which a broker keeps in memory only.
+// dropLocks removes all locks. A restarted broker has none, because it keeps them only in memory.
 func (b *Broker) dropLocks() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

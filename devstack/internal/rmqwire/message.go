@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// Separators of the properties' text form, which both ends use.
+// Separators in the encoded properties, as used by clients and brokers.
 const (
 	nameEnd     = "\x01"
 	propertyEnd = "\x02"
@@ -39,16 +39,17 @@ const (
 )
 
 const (
-	messageMagic = 0xDAA320A7 // a message in the log
-	// maxStored is more than any message can have that came in a frame.
+	messageMagic = 0xDAA320A7 // of a message in the log
+	// maxStored is an upper limit for the size of a stored message. No message that arrived in a
+	// frame can be larger.
 	maxStored = 32 << 20
-	// maxProperties is what the two bytes of the properties' length can say.
+	// maxProperties is the maximum length of the encoded properties, whose length has two bytes.
 	maxProperties = 1<<15 - 1
 	// messageFixed is the size of a stored message without body, topic and properties.
 	messageFixed = 4 + 4 + 4 + 4 + 4 + 8 + 8 + 4 + 8 + 8 + 8 + 8 + 4 + 8 + 4 + 1 + 2
 )
 
-// message is a stored message. It is not changed once it is in the log.
+// message is a stored message. It is immutable once it is in the log.
 type message struct {
 	topic       string
 	queue       int
@@ -64,20 +65,20 @@ type message struct {
 	prepared    int64
 	body        []byte
 	properties  properties
-	text        string // the properties as they are sent, set when the message is stored
+	text        string // the encoded properties, set when the message is stored
 }
 
 func (m *message) size() int {
 	return messageFixed + len(m.body) + len(m.topic) + len(m.text)
 }
 
-// id is the identity that tells where the message is stored.
+// id returns the message's ID, which contains the address of the broker and the log offset.
 func (m *message) id() string {
 	raw := binary.BigEndian.AppendUint64(appendHost(nil, m.storeHost), uint64(m.logOffset))
 	return strings.ToUpper(hex.EncodeToString(raw))
 }
 
-// append adds the stored form, as pulls carry it.
+// append appends the message to b in its stored form, as used in the answers to pulls.
 func (m *message) append(b []byte) []byte {
 	e := binary.BigEndian
 	b = e.AppendUint32(b, uint32(m.size()))
@@ -138,7 +139,8 @@ func readMessage(r io.Reader) (*message, error) {
 	return m, nil
 }
 
-// appendHost adds an IPv4 address and a port in four bytes each; what is not one becomes zeros.
+// appendHost appends an IPv4 address and a port with four bytes each. It appends zeros for an
+// invalid address.
 func appendHost(b []byte, addr string) []byte {
 	host, portText, _ := net.SplitHostPort(addr)
 	port, _ := strconv.Atoi(portText)
@@ -149,12 +151,12 @@ func appendHost(b []byte, addr string) []byte {
 	return binary.BigEndian.AppendUint32(append(b, ip...), uint32(port))
 }
 
-// properties are a message's properties in their order.
+// properties contains the properties of a message in their order.
 type properties []property
 
 type property struct{ name, value string }
 
-// parseProperties reads the text form. As clients do, it passes over what is no pair.
+// parseProperties parses encoded properties. Like clients, it ignores invalid pairs.
 func parseProperties(text string) properties {
 	var all properties
 	for item := range strings.SplitSeq(text, propertyEnd) {
@@ -182,12 +184,12 @@ func (p properties) get(name string) string {
 	return ""
 }
 
-// with returns a copy in which name has the value.
+// with returns a copy in which the property name has the value.
 func (p properties) with(name, value string) properties {
 	return append(p.without(name), property{name, value})
 }
 
-// without returns a copy that lacks name.
+// without returns a copy without the property name.
 func (p properties) without(name string) properties {
 	out := make(properties, 0, len(p)+1)
 	for _, x := range p {
@@ -211,10 +213,10 @@ var (
 	errMessage = errors.New("malformed message")
 )
 
-// batchFixed is the size of a message in a batch without body and properties.
+// batchFixed is the size of a message in a batch without its body and properties.
 const batchFixed = 4 + 4 + 4 + 4 + 4 + 2
 
-// splitBatch reads the messages of a batch: flag, body and properties of each.
+// splitBatch parses the messages of a batch. Each has a flag, a body and properties.
 func splitBatch(raw []byte) ([]message, error) {
 	var all []message
 	for len(raw) > 0 {

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 type queueData struct {
@@ -21,7 +21,8 @@ type brokerData struct {
 	Addrs   map[string]string `json:"brokerAddrs"`
 }
 
-// nameHandlers is what the name server serves. It knows nothing of its own: it asks the brokers that are up.
+// nameHandlers returns the handlers of the name server. The name server has no data of its own: it
+// reads the data of the brokers that are not down.
 func (s *Server) nameHandlers() map[int]handler {
 	return map[int]handler{
 		remoting.ReqGetRoute: s.getRoute, remoting.ReqGetCluster: s.getCluster, remoting.ReqGetAllTopics: s.getTopics,
@@ -36,7 +37,7 @@ func (s *Server) up() []*Broker {
 	return slices.DeleteFunc(s.Brokers(), func(b *Broker) bool { return b.at.refusing() })
 }
 
-// getRoute answers where a topic's queues are.
+// getRoute returns the queues and brokers of a topic.
 func (s *Server) getRoute(_ peer, c *Command) *Command {
 	name := c.Fields["topic"]
 	var queues []queueData
@@ -72,7 +73,8 @@ func (s *Server) getTopics(peer, *Command) *Command {
 	return jsonAnswer(map[string]any{"topicList": slices.Sorted(maps.Keys(all))})
 }
 
-// getSystemTopics answers the names that no user's topic may have: those of the cluster and the brokers among them.
+// getSystemTopics returns names that user topics must not have. They include the names of the
+// cluster and the brokers.
 func (s *Server) getSystemTopics(peer, *Command) *Command {
 	all := []string{s.opts.Cluster}
 	for _, b := range s.up() {
@@ -81,8 +83,8 @@ func (s *Server) getSystemTopics(peer, *Command) *Command {
 	return jsonAnswer(map[string]any{"topicList": all})
 }
 
-// nothingToDo answers requests about what the name server has of its own, which is nothing: a topic that it is to forget
-// would be registered again by the brokers that have it.
+// nothingToDo answers requests that would change or read the name server's own data, of which there
+// is none. A deleted topic would be registered again by the brokers that have it.
 func nothingToDo(peer, *Command) *Command { return answer(remoting.CodeSuccess) }
 
 func noValue(_ peer, c *Command) *Command {

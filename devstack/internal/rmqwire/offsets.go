@@ -3,11 +3,12 @@ package rmqwire
 import (
 	"sort"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// queryOffset answers what a group has consumed of a queue. For a group that has committed nothing the broker answers 0
-// while the queue's first message is still there, whatever the consumer would like to begin with.
+// queryOffset returns the committed offset of a group. For a group without one, the broker returns
+// 0 while the first message of the queue still exists, regardless of the position at which the
+// consumer wants to begin.
 func (b *Broker) queryOffset(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -15,7 +16,8 @@ func (b *Broker) queryOffset(_ peer, c *Command) *Command {
 	if c.Fields["consumerGroup"] == halfGroup && key.topic == halfTopic {
 		return offsetAnswer(b.undecided())
 	}
-	if offset := b.groups[c.Fields["consumerGroup"]].offset(key); offset >= 0 { // clients commit -1 when they know nothing
+	// Clients commit -1 if they do not know an offset.
+	if offset := b.groups[c.Fields["consumerGroup"]].offset(key); offset >= 0 {
 		return offsetAnswer(offset)
 	}
 	if c.Fields["setZeroIfNotFound"] != "false" && q != nil && q.low() == 0 && q.end() > 0 {
@@ -24,7 +26,7 @@ func (b *Broker) queryOffset(_ peer, c *Command) *Command {
 	return failure(remoting.CodeQueryNotFound, "Not found, maybe this group consumer boot first")
 }
 
-// updateOffset commits. The group must be there already, the queue need not.
+// updateOffset commits an offset. The group must exist, but the queue need not.
 func (b *Broker) updateOffset(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -52,7 +54,7 @@ func (b *Broker) minOffset(_ peer, c *Command) *Command {
 	return b.ofQueue(c, func(q *queue) int64 { return q.low() })
 }
 
-// searchOffset answers the first offset whose message was stored at the time or later.
+// searchOffset returns the offset of the first message that was stored at the given time or later.
 func (b *Broker) searchOffset(_ peer, c *Command) *Command {
 	at := c.Number("timestamp")
 	return b.ofQueue(c, func(q *queue) int64 { return q.searchTime(at) })
@@ -62,7 +64,7 @@ func (q *queue) searchTime(at int64) int64 {
 	return q.first + int64(sort.Search(len(q.messages), func(i int) bool { return q.messages[i].stored >= at }))
 }
 
-// ofQueue answers an offset of a queue; one that is not there is empty.
+// ofQueue returns an offset of a queue. A missing queue counts as empty.
 func (b *Broker) ofQueue(c *Command, offset func(*queue) int64) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// queueTable is a JSON object whose keys are queues, which are objects themselves. That is no JSON, but what the broker
-// answers and consoles read.
+// queueTable is an object with queues as keys, which are objects themselves. This is not valid
+// JSON, but real brokers answer like this and consoles accept it.
 type queueTable strings.Builder
 
 func (t *queueTable) add(broker string, key queueKey, value any) {
@@ -20,18 +20,19 @@ func (t *queueTable) add(broker string, key queueKey, value any) {
 	if text.Len() > 0 {
 		text.WriteByte(',')
 	}
-	raw, _ := json.Marshal(value) // numbers and structures of numbers
+	raw, _ := json.Marshal(value) // cannot fail: only numbers and structs of numbers
 	fmt.Fprintf(text, `{"brokerName":%q,"queueId":%d,"topic":%q}:%s`, broker, key.queue, key.topic, raw)
 }
 
-// answer returns the table as the answer's field offsetTable; more goes before it.
+// answer returns an answer with the table in the field offsetTable. more is inserted before it.
 func (t *queueTable) answer(more string) *Command {
 	a := answer(remoting.CodeSuccess)
 	a.Body = fmt.Appendf(nil, `{%s"offsetTable":{%s}}`, more, (*strings.Builder)(t))
 	return a
 }
 
-// storedAt returns when the message at an offset was stored, 0 if it is not there.
+// storedAt returns the time at which the message at an offset was stored, or 0 if it does not
+// exist.
 func (q *queue) storedAt(offset int64) int64 {
 	if offset < q.first || offset >= q.end() {
 		return 0
@@ -39,7 +40,7 @@ func (q *queue) storedAt(offset int64) int64 {
 	return q.messages[offset-q.first].stored
 }
 
-// topicStats answers the offsets of a topic's queues.
+// topicStats returns the offsets of a topic's queues.
 func (b *Broker) topicStats(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -59,7 +60,7 @@ func (b *Broker) topicStats(_ peer, c *Command) *Command {
 	return table.answer("")
 }
 
-// consumeStats answers how far a group has come, in one topic or in all.
+// consumeStats returns the progress of a group in one topic or in all topics.
 func (b *Broker) consumeStats(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -105,7 +106,7 @@ func (b *Broker) groupTopics(_ peer, c *Command) *Command {
 	return jsonAnswer(map[string]any{"topicList": orEmpty(b.consumedBy(c.Fields["group"])), "brokerAddr": b.host})
 }
 
-// topicGroups answers the groups that consume a topic, or have.
+// topicGroups returns the groups that subscribe to a topic or have committed offsets in it.
 func (b *Broker) topicGroups(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -119,7 +120,8 @@ func (b *Broker) topicGroups(_ peer, c *Command) *Command {
 	return jsonAnswer(map[string]any{"groupList": all})
 }
 
-// allOffsets answers all commits, as brokers tell each other: topic@group, then the queue.
+// allOffsets returns all committed offsets in the format that brokers use among themselves: by
+// topic@group and queue.
 func (b *Broker) allOffsets(peer, *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -136,7 +138,7 @@ func (b *Broker) allOffsets(peer, *Command) *Command {
 	return jsonAnswer(map[string]any{"dataVersion": dataVersion{}, "offsetTable": table})
 }
 
-// delayOffsets answers how many messages of each delay level have been delivered.
+// delayOffsets returns the number of delivered messages for each delay level.
 func (b *Broker) delayOffsets(peer, *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -149,13 +151,14 @@ func (b *Broker) delayOffsets(peer, *Command) *Command {
 	return jsonAnswer(map[string]any{"dataVersion": dataVersion{}, "offsetTable": table})
 }
 
-// timerMetrics answers how many messages of each topic wait for a time of their own: none, there are delay levels only.
+// timerMetrics returns the number of messages with an individual delivery time by topic. There are
+// none, because the server supports only delay levels.
 func (b *Broker) timerMetrics(peer, *Command) *Command {
 	return jsonAnswer(map[string]any{"dataVersion": dataVersion{}, "timingCount": map[string]any{}})
 }
 
-// resetOffset sets a group's offsets in a topic, or in one queue of it, to an offset or to a time. The members learn it
-// with their next pulls; until then their commits count for nothing.
+// resetOffset sets the offsets of a group in a topic, or in one of its queues, to an offset or to a
+// time. The members learn of it with their next pulls. Until then, their commits are ignored.
 func (b *Broker) resetOffset(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -192,7 +195,7 @@ func (b *Broker) resetOffset(_ peer, c *Command) *Command {
 	return table.answer("")
 }
 
-// cloneOffsets gives a group the offsets of another in a topic.
+// cloneOffsets copies the offsets of a group in a topic to another group.
 func (b *Broker) cloneOffsets(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -207,7 +210,7 @@ func (b *Broker) cloneOffsets(_ peer, c *Command) *Command {
 	return answer(remoting.CodeSuccess)
 }
 
-// orEmpty makes JSON's empty list of a nil one.
+// orEmpty replaces nil by an empty slice, so that JSON contains an empty list.
 func orEmpty(all []string) []string {
 	if all == nil {
 		return []string{}

@@ -3,7 +3,7 @@ package rmqwire
 import (
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 // Bits of a pull's system flag.
@@ -13,14 +13,14 @@ const (
 	pullSubscription = 1 << 2
 )
 
-// Limits of one pull, as the broker's for messages in memory.
+// Limits of one pull, equal to the broker's limits for messages in memory.
 const (
 	pullMessages = 32
 	pullBytes    = 256 << 10
-	pullScan     = 800 // messages looked at, whether they match or not
+	pullScan     = 800 // maximum number of checked messages, including those that do not match
 )
 
-// pull is a pull, which may have to wait for a message.
+// pull is a pull request that may have to wait for a message.
 type pull struct {
 	peer    peer
 	request *Command
@@ -31,7 +31,8 @@ type pull struct {
 	sub     subscription
 }
 
-// pull serves a pull. One that finds nothing new is held until there is something, or its time is over.
+// pull handles a pull request. If there are no new messages, it holds the request until one arrives
+// or the wait ends.
 func (b *Broker) pull(p peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -71,7 +72,7 @@ func (b *Broker) newPull(p peer, c *Command) (*pull, queueKey, *Command) {
 	if b.topics[key.topic].perm&permRead == 0 {
 		return nil, key, failure(remoting.CodeNoPermission, "the topic[%s] pulling message is forbidden", key.topic)
 	}
-	if q == nil {
+	if q == nil || key.queue >= b.topics[key.topic].read {
 		return nil, key, failure(remoting.CodeInvalidParameter, "queueId[%s] is illegal, topic:[%s]", c.Fields["queueId"], key.topic)
 	}
 	var sub subscription
@@ -79,7 +80,7 @@ func (b *Broker) newPull(p peer, c *Command) (*pull, queueKey, *Command) {
 	if c.Number("sysFlag")&pullSubscription != 0 {
 		sub = subscription{Text: c.Fields["subscription"], Kind: c.Fields["expressionType"]}.compile()
 		if sub.Text != "" {
-			sub.bad = nil // the broker then selects by nothing
+			sub.bad = nil // a real broker then ignores the expression
 		}
 	} else {
 		known := false
@@ -98,7 +99,8 @@ func (b *Broker) newPull(p peer, c *Command) (*pull, queueKey, *Command) {
 	return &pull{p, c, key.topic, q, c.Number("queueOffset"), max(1, min(most, pullMessages)), sub}, key, nil
 }
 
-// checkSelector refuses an expression that is none, with the code, and all of SQL where there is none.
+// checkSelector returns an error for an invalid SQL expression, with the code illegal, and for
+// every SQL expression if the broker does not support them.
 func (b *Broker) checkSelector(sub subscription, illegal int) *Command {
 	switch {
 	case !sub.bySQL():
@@ -111,7 +113,7 @@ func (b *Broker) checkSelector(sub subscription, illegal int) *Command {
 	return nil
 }
 
-// serve answers with what is there.
+// serve returns the answer with the messages that currently exist.
 func (h *pull) serve() *Command {
 	q := h.queue
 	code, next := remoting.CodeSuccess, h.offset
@@ -141,7 +143,8 @@ func (h *pull) answer(code int, next int64, body []byte) *Command {
 	return a
 }
 
-// collect returns the messages from the pull's offset on that match, and the offset after the last one looked at.
+// collect returns the matching messages from the pull's offset on, and the offset after the last
+// checked message.
 func (h *pull) collect() (body []byte, next int64) {
 	next = h.offset
 	found := 0
@@ -158,7 +161,7 @@ func (h *pull) collect() (body []byte, next int64) {
 	return body, next
 }
 
-// hold keeps a pull back, for the given time at most.
+// hold holds a pull for up to the given time.
 func (b *Broker) hold(key queueKey, h *pull, limit time.Duration) {
 	if !h.peer.alive() {
 		return
@@ -184,7 +187,7 @@ func (b *Broker) release(key queueKey, h *pull) {
 	}
 }
 
-// arrived answers the pulls that wait for a new message. Those that do not want it keep waiting.
+// arrived answers the waiting pulls that match a new message. The others continue to wait.
 func (b *Broker) arrived(key queueKey, m *message) {
 	for h := range b.held[key] {
 		if h.sub.matches(m) {

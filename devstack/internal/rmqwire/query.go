@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// viewMessage answers the message at an offset of the log.
+// viewMessage returns the message at a log offset.
 func (b *Broker) viewMessage(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -22,7 +22,29 @@ func (b *Broker) viewMessage(_ peer, c *Command) *Command {
 	return a
 }
 
-// byID returns the message with the broker's identity, or nil.
+// queryIndex returns the log offsets of the messages in a queue, beginning at an index. It also
+// works for queues that clients must not read.
+func (b *Broker) queryIndex(_ peer, c *Command) *Command {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	q, key := b.queueOf(c)
+	if q == nil {
+		return failure(remoting.CodeSystemError, "%d@%s is not exist!", key.queue, key.topic)
+	}
+	type place struct {
+		Offset int64 `json:"physicOffset"`
+		Size   int   `json:"physicSize"`
+	}
+	places := []place{}
+	from := max(c.Number("index"), q.low())
+	for at := from; at < min(q.end(), from+c.Number("count")); at++ {
+		m := q.messages[at-q.first]
+		places = append(places, place{m.logOffset, m.size()})
+	}
+	return jsonAnswer(map[string]any{"queueData": places, "minQueueIndex": q.low(), "maxQueueIndex": q.end()})
+}
+
+// byID returns the message with the broker's ID, or nil.
 func (b *Broker) byID(id string) *message {
 	raw, err := hex.DecodeString(id)
 	if err != nil || len(raw) < 8 {
@@ -33,7 +55,8 @@ func (b *Broker) byID(id string) *message {
 	return b.lookUp(int64(binary.BigEndian.Uint64(raw[len(raw)-8:])))
 }
 
-// queryMessage answers the messages of a topic with a key, which is one of the producer's or the client's identity.
+// queryMessage returns the messages of a topic with a key. This is one of the producer's keys or
+// the client's ID.
 func (b *Broker) queryMessage(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -41,7 +64,7 @@ func (b *Broker) queryMessage(_ peer, c *Command) *Command {
 	if c.Fields["_UNIQUE_KEY_QUERY"] == "true" {
 		most = pullMessages
 	}
-	var found []*message // the newest, of many
+	var found []*message // if there are more than most, the newest ones
 	for i := len(b.log) - 1; i >= 0 && len(found) < most; i-- {
 		m := b.log[i]
 		if m.topic == topic && m.stored >= c.Number("beginTimestamp") && m.stored <= c.Number("endTimestamp") && m.hasKey(key) {

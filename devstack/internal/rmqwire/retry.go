@@ -1,16 +1,42 @@
 package rmqwire
 
 import (
+	"math/rand/v2"
 	"strconv"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// firstRetryLevel is the delay level of the first retry; each further one is a level higher.
+// firstRetryLevel is the delay level of the first retry. Each further retry is one level higher.
 const firstRetryLevel = 3
 
-// sendBack stores a message that a consumer could not handle for another try: as a new message of the group's retry
-// topic, delayed, or with the dead letters when it has been tried often enough.
+// redirectRetry handles a message that a client itself sends to the retry topic of a group. The
+// message becomes a dead letter after the maximum number of retries. It becomes a dead letter at
+// once while members hold queue locks, because the broker then assumes ordered consumption.
+func (b *Broker) redirectRetry(h *sendHeader, name string) *Command {
+	g := b.groupFor(name)
+	if g == nil {
+		return failure(remoting.CodeGroupMissing, "subscription group not exist, %s", name)
+	}
+	limit := g.settings.RetryMax
+	if n, err := strconv.Atoi(h.tries); err == nil {
+		limit = n
+	}
+	if int(h.message.reconsumed) <= limit && !b.hasLocks(name) {
+		return nil
+	}
+	h.topic, h.queue = dlqPrefix+name, 0
+	h.dead = true
+	if b.topics[h.topic] == nil {
+		b.setTopic(h.topic, 1, permReadWrite)
+	}
+	return nil
+}
+
+// sendBack stores a message for a retry after a consumer could not handle it. It creates a delayed
+// message in the group's retry topic, or a dead letter after the maximum number of retries. As on a
+// real broker, the retry goes to a random one of the group's retryQueueNums queues, regardless of
+// the topic's number of queues. If retryQueueNums is 0, the message is dropped.
 func (b *Broker) sendBack(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -18,11 +44,14 @@ func (b *Broker) sendBack(_ peer, c *Command) *Command {
 	if g == nil {
 		return failure(remoting.CodeGroupMissing, "subscription group not exist, %s", c.Fields["group"])
 	}
+	if g.settings.RetryQueues <= 0 {
+		return answer(remoting.CodeSuccess)
+	}
 	old := b.lookUp(c.Number("offset"))
 	if old == nil {
 		return failure(remoting.CodeSystemError, "look message by offset failed, %s", c.Fields["offset"])
 	}
-	m := *old
+	m, queues := *old, g.settings.RetryQueues
 	if m.properties.get(propRetryTopic) == "" {
 		m.properties = m.properties.with(propRetryTopic, m.topic)
 	}
@@ -35,7 +64,7 @@ func (b *Broker) sendBack(_ peer, c *Command) *Command {
 	}
 	level := int(c.Number("delayLevel"))
 	if int(m.reconsumed) >= limit || level < 0 {
-		m.topic = dlqPrefix + g.name
+		m.topic, queues = dlqPrefix+g.name, 1
 		m.properties = m.properties.with(propDelay, "0")
 	} else {
 		if level == 0 {
@@ -45,9 +74,9 @@ func (b *Broker) sendBack(_ peer, c *Command) *Command {
 		m.properties = m.properties.with(propDelay, strconv.Itoa(level))
 	}
 	if b.topics[m.topic] == nil {
-		b.setTopic(m.topic, 1, permReadWrite)
+		b.setTopic(m.topic, queues, permReadWrite)
 	}
-	m.queue = 0
+	m.queue = rand.IntN(queues)
 	m.properties = m.properties.with(propWait, "false")
 	m.reconsumed++
 	b.storeOrDelay(&m)

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// storeOrDelay stores a message in its queue, or with the delayed ones if it has a delay level.
+// storeOrDelay stores a message in its queue, or among the delayed messages if it has a delay
+// level.
 func (b *Broker) storeOrDelay(m *message) {
 	level, _ := strconv.Atoi(m.properties.get(propDelay))
 	if level = min(level, len(b.opts.Delays)); level <= 0 {
@@ -19,21 +20,19 @@ func (b *Broker) storeOrDelay(m *message) {
 	b.plan()
 }
 
-// deliver stores a copy of a delayed or half message where it was meant to go.
+// deliver stores a copy of a delayed message or a half message in its original queue.
 func (b *Broker) deliver(waiting *message) {
 	m := *waiting
 	m.topic = m.properties.get(propRealTopic)
 	m.queue, _ = strconv.Atoi(m.properties.get(propRealQueue))
-	t := b.topics[m.topic]
-	if t == nil {
-		return // deleted meanwhile
+	if b.topics[m.topic] == nil {
+		return // the topic was deleted in the meantime
 	}
-	m.queue = min(m.queue, len(t.queues)-1)
 	b.store(&m)
 }
 
-// due says when something is due that was stored at a time, after a while. What was stored later than now, before the
-// clock was set back, is due at once, as on the broker.
+// due returns the time that is the given duration after stored. If stored is later than now,
+// because the clock was set back, it returns now, as a real broker does.
 func due(stored int64, after time.Duration, now time.Time) time.Time {
 	if at := time.UnixMilli(stored); !at.After(now) {
 		return at.Add(after)
@@ -41,10 +40,10 @@ func due(stored int64, after time.Duration, now time.Time) time.Time {
 	return now
 }
 
-// nextDelayed returns the first message of a delay level that has not been delivered, and when it is due. Each level is
-// delivered in its order.
+// nextDelayed returns the first message of a delay level that has not been delivered, and the time
+// at which it is due. Messages of a level are delivered in their order.
 func (b *Broker) nextDelayed(level int, now time.Time) (*message, time.Time) {
-	q := b.topics[scheduleTopic].queues[level]
+	q := b.topics[scheduleTopic].at(level)
 	if b.delivered[level] == q.end() {
 		return nil, time.Time{}
 	}
@@ -52,7 +51,7 @@ func (b *Broker) nextDelayed(level int, now time.Time) (*message, time.Time) {
 	return m, due(m.stored, b.opts.Delays[min(level, len(b.opts.Delays)-1)], now)
 }
 
-// work does what is due: it delivers delayed messages and asks about transactions.
+// work delivers the delayed messages that are due and checks open transactions.
 func (b *Broker) work() {
 	now := b.clock.now()
 	for level := range b.delivered {
@@ -68,7 +67,7 @@ func (b *Broker) work() {
 	b.checkHalves(now)
 }
 
-// plan makes the clock call work when the next thing is due.
+// plan schedules the next call of work for the time at which something is due.
 func (b *Broker) plan() {
 	now := b.clock.now()
 	var next time.Time
@@ -100,7 +99,7 @@ func (b *Broker) plan() {
 	})
 }
 
-// StepClock moves the broker's clock, back if d is negative.
+// StepClock moves the broker's clock forward, or back if d is negative.
 func (b *Broker) StepClock(d time.Duration) {
 	b.clock.step(d)
 	b.mu.Lock()

@@ -5,19 +5,23 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// region is what messages and answers say; nothing is made of it.
+// region is the region in messages and answers. It has no effect.
 const region = "DefaultRegion"
 
-// sendHeader is what a send says beside the message, in either form of the header.
+// sendHeader contains the parameters of a send, from either form of the header.
 type sendHeader struct {
 	topic, defaultTopic string
 	queues              int
 	queue               int
 	batch               bool
 	message             message
+	// Number of retries after which the message becomes a dead letter; "": the group's setting
+	// applies.
+	tries string
+	dead  bool // the message is a retry that has become a dead letter
 }
 
 var longNames = [...]string{
@@ -25,7 +29,8 @@ var longNames = [...]string{
 	"properties", "reconsumeTimes", "unitMode", "maxReconsumeTimes", "batch",
 }
 
-// sendShort serves the sends whose header has one-letter names: a is the first of longNames, b the second, and so on.
+// sendShort handles sends with one-letter header names: a stands for the first of longNames, b for
+// the second, and so on.
 func (b *Broker) sendShort(p peer, c *Command) *Command {
 	long := &Command{Code: c.Code, Fields: map[string]string{}, Body: c.Body}
 	for i, name := range longNames {
@@ -44,6 +49,7 @@ func (b *Broker) sendLong(p peer, c *Command) *Command {
 			properties: parseProperties(c.Fields["properties"]),
 		},
 	}
+	h.tries = c.Fields["maxReconsumeTimes"]
 	messages := []message{h.message}
 	if h.batch {
 		var err error
@@ -52,7 +58,7 @@ func (b *Broker) sendLong(p peer, c *Command) *Command {
 		}
 	}
 	if len(c.Body) == 0 {
-		return failure(remoting.CodeSystemError, "the message has no body") // the broker's words are those of a null pointer
+		return failure(remoting.CodeSystemError, "the message has no body") // a real broker reports a null pointer here
 	}
 	if len(c.Fields["properties"]) > maxProperties {
 		return failure(remoting.CodeMessageIllegal, "the properties are longer than %d bytes", maxProperties)
@@ -65,13 +71,19 @@ func (b *Broker) sendLong(p peer, c *Command) *Command {
 	return b.storeSent(&h, messages)
 }
 
-// target creates the topic if that is the broker's way, and chooses the queue if the client leaves it.
+// target determines the topic and the queue of a message. It creates the topic if the broker is
+// configured to do so, and chooses a queue if the client has not.
 func (b *Broker) target(h *sendHeader) *Command {
 	if !validName(h.topic) {
 		return failure(remoting.CodeInvalidParameter, "the topic[%s] has an illegal name", h.topic)
 	}
 	if h.topic == scheduleTopic || h.topic == halfTopic {
 		return failure(remoting.CodeNoPermission, "the topic[%s] is the broker's own", h.topic)
+	}
+	if group, ok := strings.CutPrefix(h.topic, retryPrefix); ok {
+		if bad := b.redirectRetry(h, group); bad != nil {
+			return bad
+		}
 	}
 	t := b.topics[h.topic]
 	if t == nil {
@@ -93,7 +105,8 @@ func (b *Broker) target(h *sendHeader) *Command {
 	return nil
 }
 
-// storeSent stores what was sent and tells where: of a batch, the identities of all and the offset of the first.
+// storeSent stores the messages and returns their positions. For a batch, these are the IDs of all
+// messages and the offset of the first one.
 func (b *Broker) storeSent(h *sendHeader, messages []message) *Command {
 	a := answer(remoting.CodeSuccess)
 	ids := make([]string, 0, len(messages))
@@ -104,6 +117,9 @@ func (b *Broker) storeSent(h *sendHeader, messages []message) *Command {
 			m.born, m.bornHost, m.sysFlag = h.message.born, h.message.bornHost, h.message.sysFlag
 		}
 		m.properties = m.properties.with(propRegion, region).with(propTrace, "true").with(propCluster, b.opts.Cluster)
+		if h.dead {
+			m.properties = m.properties.with(propDelay, "-1")
+		}
 		if m.sysFlag&transactionMask == transactionPrepared {
 			b.storeHalf(m)
 		} else {

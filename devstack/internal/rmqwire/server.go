@@ -11,38 +11,43 @@ import (
 	"time"
 )
 
-// ErrClosed is returned by operations on a server that has been closed.
+// ErrClosed is returned by operations on a closed server.
 var ErrClosed = errors.New("the development RocketMQ is closed")
 
-// Options configure a server.
+// Options configures a server.
 type Options struct {
-	// NameAddr and BrokerAddr are addresses on loopback, the latter the first broker's; empty means any free port.
+	// NameAddr and BrokerAddr are loopback addresses of the name server and of the first broker.
+	// Empty addresses select any free port.
 	NameAddr, BrokerAddr string
-	// BrokerNames has a name for each broker.
+	// BrokerNames contains the name of each broker.
 	BrokerNames []string
-	// Cluster is what routes say.
+	// Cluster is the name of the cluster.
 	Cluster string
-	// Queues is how many queues a topic has that is created by its first message.
+	// Queues is the number of queues of a topic that is created by its first message.
 	Queues int
-	// Delays are the delay levels, the first is level 1.
+	// Delays contains the delay levels. The first one is level 1.
 	Delays []time.Duration
-	// Checks say when producers are asked about transactions.
+	// Checks configures the checks of open transactions.
 	Checks Checks
-	// NoAutoTopics and NoAutoGroups refuse topics and groups that were not created before.
+	// NoAutoTopics and NoAutoGroups disable the automatic creation of topics and groups.
 	NoAutoTopics, NoAutoGroups bool
-	// PropertyFilter allows subscriptions by SQL.
+	// PropertyFilter allows subscriptions with SQL92 expressions.
 	PropertyFilter bool
-	// StateFile, if not empty, is read by Start, if it is there, and written by Close.
+	// BinaryHeaders makes the server write the headers of commands in RocketMQ's binary form.
+	BinaryHeaders bool
+	// StateFile is the path of the state file, or empty. Start reads the file if it exists, and
+	// Close writes it.
 	StateFile string
-	// MemberExpiry is how long a member stays without a heartbeat.
+	// MemberExpiry is the time after which a member without heartbeats is removed.
 	MemberExpiry time.Duration
-	// Logger receives what goes wrong; it must not be nil.
+	// Logger is the logger for errors. It must not be nil.
 	Logger *slog.Logger
-	// Unknown, if not nil, is told of every request that is not implemented. It may be called concurrently.
+	// Unknown is called for every request that is not implemented, possibly concurrently. It may be
+	// nil.
 	Unknown func(what string)
 }
 
-// handler serves a request. A nil answer means that it comes later, or never.
+// handler handles a request. If it returns nil, the answer follows later, or there is none.
 type handler func(p peer, c *Command) *Command
 
 // Server is a running name server with its brokers. All methods may be called concurrently.
@@ -53,10 +58,10 @@ type Server struct {
 
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
-	running sync.WaitGroup // every goroutine of the server; what starts another is one of them or Start
+	running sync.WaitGroup // all goroutines of the server; only they and Start may start further ones
 	closing sync.Once
 
-	life    sync.Mutex // serialises Restart, Refuse, Down and Close
+	life    sync.Mutex // serializes Restart, Refuse, Down and Close
 	namesAt *listener
 }
 
@@ -99,8 +104,8 @@ func Start(opts Options) (*Server, error) {
 	return s, nil
 }
 
-// listenBroker opens a broker's port: the one that options say, else that of the broker's last life, which its old
-// messages name, else any.
+// listenBroker opens the port of a broker. It uses the configured address. Otherwise it tries the
+// address from the state file, because the IDs of old messages contain it, and then any free port.
 func (s *Server) listenBroker(i int, old *brokerState) (net.Listener, error) {
 	if i == 0 && s.opts.BrokerAddr != "" {
 		return listen(s.opts.BrokerAddr)
@@ -113,14 +118,14 @@ func (s *Server) listenBroker(i int, old *brokerState) (net.Listener, error) {
 	return listen("")
 }
 
-// closeSockets closes the sockets of a server that has not started.
+// closeSockets closes the sockets of a server that could not start.
 func (s *Server) closeSockets() {
 	for _, l := range s.listeners() {
 		_ = l.socket.Close()
 	}
 }
 
-// listeners returns those of the brokers and then that of the name server.
+// listeners returns the listeners of the brokers, followed by that of the name server.
 func (s *Server) listeners() []*listener {
 	all := make([]*listener, 0, len(s.brokers)+1)
 	for _, b := range s.brokers {
@@ -132,10 +137,11 @@ func (s *Server) listeners() []*listener {
 // NameServerAddr returns the name server's address as host:port.
 func (s *Server) NameServerAddr() string { return s.namesAt.socket.Addr().String() }
 
-// Brokers returns the brokers in the order of their names.
+// Brokers returns the brokers, sorted by name.
 func (s *Server) Brokers() []*Broker { return slices.Clone(s.brokers) }
 
-// Close cuts all clients, ends all goroutines, waits for them and writes the state file. Further calls do nothing.
+// Close closes all connections, waits until all goroutines have ended, and writes the state file.
+// Further calls have no effect.
 func (s *Server) Close() (err error) {
 	s.closing.Do(func() {
 		s.cancel()
@@ -152,14 +158,15 @@ func (s *Server) Close() (err error) {
 	return err
 }
 
-// Refuse cuts all clients and turns every connection away, until it is called with false.
+// Refuse closes all connections and refuses new ones while on is true.
 func (s *Server) Refuse(on bool) {
 	s.life.Lock()
 	defer s.life.Unlock()
 	s.refuse(on)
 }
 
-// refuse opens the brokers first, so that the name server never knows fewer of them than there are.
+// refuse changes the state of all listeners. It opens those of the brokers first, so that the name
+// server never lacks a broker.
 func (s *Server) refuse(on bool) {
 	all := s.listeners()
 	if on {
@@ -170,8 +177,8 @@ func (s *Server) refuse(on bool) {
 	}
 }
 
-// Down is a crash of one broker, until it is called with false: its clients are cut and turned away, its queue locks
-// are gone, and the name server does not know it.
+// Down simulates a crash of one broker while on is true: it closes all connections, refuses new
+// ones and loses its queue locks, and the name server does not list it.
 func (s *Server) Down(b *Broker, on bool) {
 	s.life.Lock()
 	defer s.life.Unlock()
@@ -179,8 +186,8 @@ func (s *Server) Down(b *Broker, on bool) {
 	b.dropLocks()
 }
 
-// Restart cuts all clients and turns them away for the given time. Topics, messages, offsets and groups are kept;
-// members, held pulls and queue locks are gone.
+// Restart closes all connections and refuses new ones for the given time. Topics, messages, offsets
+// and groups are kept; members, waiting pulls and queue locks are lost.
 func (s *Server) Restart(down time.Duration) error {
 	s.life.Lock()
 	defer s.life.Unlock()
@@ -200,7 +207,8 @@ func (s *Server) Restart(down time.Duration) error {
 	return nil
 }
 
-// Cut cuts the connections to the brokers that match and returns how many there were. They may come back at once.
+// Cut closes the connections to brokers for which match returns true, and returns their number. The
+// clients may reconnect at once.
 func (s *Server) Cut(match func(Conn) bool) (n int) {
 	for _, b := range s.brokers {
 		n += b.at.cut(func(c *conn) bool { return match(b.describe(c)) })
@@ -208,7 +216,7 @@ func (s *Server) Cut(match func(Conn) bool) (n int) {
 	return n
 }
 
-// expire cuts members whose heartbeats have stopped.
+// expire closes the connections of members that no longer send heartbeats.
 func (s *Server) expire() {
 	tick := time.NewTicker(max(s.opts.MemberExpiry/12, time.Millisecond))
 	defer tick.Stop()

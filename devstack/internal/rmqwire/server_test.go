@@ -2,13 +2,16 @@ package rmqwire
 
 import (
 	"bufio"
+	"bytes"
+	"crypto/tls"
 	"errors"
 	"log/slog"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 func start(t *testing.T, opts Options) *Server {
@@ -25,7 +28,7 @@ func start(t *testing.T, opts Options) *Server {
 	return s
 }
 
-// line is a client's connection.
+// line is the connection of a client.
 type line struct {
 	t    *testing.T
 	conn net.Conn
@@ -66,13 +69,14 @@ func (l line) next() *Command {
 func TestAnswersAreTied(t *testing.T) {
 	s := start(t, Options{})
 	l := connect(t, s.NameServerAddr())
-	l.post(&Command{Code: remoting.ReqGetAllTopics, Opaque: 1, Flag: remoting.FlagOneWay}) // has no answer
+	// One-way, so it gets no answer.
+	l.post(&Command{Code: remoting.ReqGetAllTopics, Opaque: 1, Flag: remoting.FlagOneWay})
 	l.post(&Command{Code: remoting.ReqGetAllTopics, Opaque: 7, Flag: remoting.FlagResponse})
 	l.post(&Command{Code: remoting.ReqGetAllTopics, Opaque: 42})
 	if a := l.next(); a.Opaque != 42 || !a.IsResponse() || a.Code != remoting.CodeSuccess {
 		t.Errorf("got %+v, want the answer to the last", a)
 	}
-	l.post(&Command{Code: remoting.ReqPullMessage, Opaque: 43}) // the broker's, not the name server's
+	l.post(&Command{Code: remoting.ReqPullMessage, Opaque: 43}) // a request for the broker, not for the name server
 	if a := l.next(); a.Opaque != 43 || a.Code != remoting.CodeNotSupported {
 		t.Errorf("got %+v, want that it is not supported", a)
 	}
@@ -95,7 +99,7 @@ func TestSilentMemberIsCut(t *testing.T) {
 	s := start(t, Options{MemberExpiry: 500 * time.Millisecond})
 	l := connect(t, s.Brokers()[0].Addr())
 	l.post(&Command{Code: remoting.ReqHeartbeat, Body: []byte(`{"clientID":"c","consumerDataSet":[{"groupName":"g"}]}`)})
-	for l.next().Code != remoting.CodeSuccess { // the notice of its own coming may be first
+	for l.next().Code != remoting.CodeSuccess { // the notification about its own membership may arrive first
 	}
 	_ = l.conn.SetReadDeadline(time.Now().Add(time.Minute))
 	for {
@@ -127,5 +131,22 @@ func TestCloseWithHeldPullsAndStalledAnswers(t *testing.T) {
 	}
 	if err := s.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+// The log contains the reason why a TLS client gets no answer.
+func TestTLSIsRefused(t *testing.T) {
+	var said bytes.Buffer
+	s, err := Start(Options{Logger: slog.New(slog.NewTextHandler(&said, nil)), BrokerNames: []string{"b"}, Cluster: "c", Queues: 4, MemberExpiry: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c, err := tls.Dial("tcp", s.NameServerAddr(), &tls.Config{InsecureSkipVerify: true}); err == nil {
+		_ = c.Close()
+		t.Error("a TLS connection was accepted")
+	}
+	_ = s.Close() // the server logs nothing after this
+	if !strings.Contains(said.String(), "has no TLS") {
+		t.Errorf("the log says %q", said.String())
 	}
 }

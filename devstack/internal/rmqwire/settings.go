@@ -3,11 +3,11 @@ package rmqwire
 import (
 	"encoding/json"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// groupSettings are a consumer group's settings, in the broker's order. Those that the broker does not act on here are
-// kept for who asks.
+// groupSettings contains the settings of a consumer group, in the order of a real broker. The
+// server stores settings without an effect here too, and returns them on request.
 type groupSettings struct {
 	Attributes    map[string]string `json:"attributes"`
 	BrokerID      int64             `json:"brokerId"`
@@ -20,13 +20,14 @@ type groupSettings struct {
 	RetryPolicy   json.RawMessage   `json:"groupRetryPolicy"`
 	SysFlag       int               `json:"groupSysFlag"`
 	NotifyChanges bool              `json:"notifyConsumerIdsChangedEnable"`
-	RetryMax      int               `json:"retryMaxTimes"` // tries after the first before a message goes to the dead letters
-	RetryQueues   int               `json:"retryQueueNums"`
-	Subscriptions json.RawMessage   `json:"subscriptionDataSet,omitempty"`
-	SlowBrokerID  int64             `json:"whichBrokerWhenConsumeSlowly"`
+	// Number of retries after which a message becomes a dead letter.
+	RetryMax      int             `json:"retryMaxTimes"`
+	RetryQueues   int             `json:"retryQueueNums"`
+	Subscriptions json.RawMessage `json:"subscriptionDataSet,omitempty"`
+	SlowBrokerID  int64           `json:"whichBrokerWhenConsumeSlowly"`
 }
 
-// newGroupSettings returns those that a group has by default.
+// newGroupSettings returns the default settings of a group.
 func newGroupSettings(name string) *groupSettings {
 	return &groupSettings{
 		Attributes: map[string]string{}, Broadcast: true, Enabled: true, FromMin: true, TimeoutMin: 15, Name: name,
@@ -48,8 +49,8 @@ func (b *Broker) updateGroup(_ peer, c *Command) *Command {
 	return answer(remoting.CodeSuccess)
 }
 
-// deleteGroup deletes a group's settings, and its offsets if it is told to. Its members stay, and create it anew with
-// their next request if the broker does that.
+// deleteGroup deletes the settings of a group, and its offsets if requested. The members remain,
+// and their next request creates the group again if the broker is configured to do so.
 func (b *Broker) deleteGroup(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -87,7 +88,8 @@ func (b *Broker) getGroup(_ peer, c *Command) *Command {
 	return jsonAnswer(g.settings)
 }
 
-// dataVersion tells brokers which of them has the newer settings; there is nobody to tell here.
+// dataVersion is the version of settings, which real brokers use to synchronize them. Here it is
+// always zero.
 type dataVersion struct {
 	Counter   int64 `json:"counter"`
 	State     int64 `json:"stateVersion"`

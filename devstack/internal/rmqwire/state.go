@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// state is what a server keeps in its file: a line of JSON, and after it the messages of each broker in the form in
-// which pulls carry them. Messages that no queue has any more are left out.
+// state is the content of the state file: a line of JSON, followed by the messages of each broker
+// in the format of pull answers. Messages that no queue contains any more are omitted.
 type state struct {
 	Version int            `json:"version"`
 	Brokers []*brokerState `json:"brokers"`
 }
 
-// stateVersion grows when older files can no longer be read.
+// stateVersion is the version of the format. It increases when older files become unreadable.
 const stateVersion = 1
 
 type brokerState struct {
@@ -26,8 +26,8 @@ type brokerState struct {
 	Addr      string                `json:"addr"`
 	Topics    []topicState          `json:"topics"`
 	Groups    map[string]groupState `json:"groups"`
-	Delivered []int64               `json:"delivered"` // of each delay level
-	Halves    map[int64]time.Time   `json:"halves"`    // by the log offset: when the producer is asked next
+	Delivered []int64               `json:"delivered"` // by delay level
+	Halves    map[int64]time.Time   `json:"halves"`    // by log offset: time of the next check
 	LogEnd    int64                 `json:"logEnd"`
 	Messages  int                   `json:"messages"`
 
@@ -39,7 +39,7 @@ type topicState struct {
 	Read  int     `json:"read"`
 	Write int     `json:"write"`
 	Perm  int     `json:"perm"`
-	First []int64 `json:"first"` // of each queue: the offset of the first message
+	First []int64 `json:"first"` // by queue: offset of the first message
 }
 
 type groupState struct {
@@ -47,7 +47,7 @@ type groupState struct {
 	Offsets  map[string]map[int]int64 `json:"offsets"` // by topic and queue
 }
 
-// readState reads a server's file. One that is not there is an empty state.
+// readState reads the state file. It returns an empty state if the file does not exist.
 func readState(path string) (*state, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) || path == "" {
@@ -81,7 +81,7 @@ func readState(path string) (*state, error) {
 	return s, nil
 }
 
-// of returns the state of a broker; nil if there is none.
+// of returns the state of a broker, or nil if there is none.
 func (s *state) of(name string) *brokerState {
 	for _, b := range s.Brokers {
 		if b.Name == name {
@@ -91,7 +91,7 @@ func (s *state) of(name string) *brokerState {
 	return nil
 }
 
-// save writes the server's file. It takes the place of the old one as a whole.
+// save writes the state file. It replaces the old file atomically.
 func (s *Server) save() error {
 	all := state{Version: stateVersion}
 	for _, b := range s.brokers {
@@ -101,7 +101,7 @@ func (s *Server) save() error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.Remove(f.Name()) }() // gone already if all is well
+	defer func() { _ = os.Remove(f.Name()) }() // after a success the file no longer exists under this name
 	w := bufio.NewWriter(f)
 	err = json.NewEncoder(w).Encode(all)
 	for _, b := range all.Brokers {
@@ -116,7 +116,7 @@ func (s *Server) save() error {
 	return os.Rename(f.Name(), s.opts.StateFile)
 }
 
-// state returns what there is to keep of the broker.
+// state returns the data of the broker for the state file.
 func (b *Broker) state() *brokerState {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -153,15 +153,16 @@ func (b *Broker) state() *brokerState {
 	return s
 }
 
-// tidy forgets delayed messages that have been delivered and half messages whose transactions have ended.
+// tidy removes delayed messages that have been delivered, and half messages whose transactions have
+// ended.
 func (b *Broker) tidy() {
 	for level, n := range b.delivered {
-		b.topics[scheduleTopic].queues[level].trim(n)
+		b.topics[scheduleTopic].at(level).trim(n)
 	}
 	b.topics[halfTopic].queues[0].trim(b.undecided())
 }
 
-// restore takes over what was kept of a broker that has served nobody yet.
+// restore loads the saved state into a new broker that has not handled any request yet.
 func (b *Broker) restore(s *brokerState) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 func TestStoredFormIsRead(t *testing.T) {
@@ -38,7 +38,7 @@ func TestStoredFormIsRead(t *testing.T) {
 	}
 }
 
-// again returns a broker that starts from what another leaves.
+// again returns a broker that starts from the state of another one.
 func (b bench) again() bench {
 	b.t.Helper()
 	old := b.state()

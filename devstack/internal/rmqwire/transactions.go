@@ -4,10 +4,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// Bits of a message's system flag that say what part it has in a transaction.
+// Bits of a message's system flag for the state of its transaction.
 const (
 	transactionMask     = 3 << 2
 	transactionPrepared = 1 << 2
@@ -15,21 +15,21 @@ const (
 	transactionRollback = 3 << 2
 )
 
-// givenUpTopic has the half messages that producers were asked about often enough.
+// givenUpTopic contains the half messages that were dropped after the maximum number of checks.
 const givenUpTopic = "TRANS_CHECK_MAX_TIME_TOPIC"
 
-// Checks say when producers are asked what has become of a transaction.
+// Checks configures the checks of open transactions.
 type Checks struct {
-	// After is how old a half message is when its producer is first asked, Every the time between questions.
+	// After is the age of a half message at the first check. Every is the interval between checks.
 	After, Every time.Duration
-	// Most is how often that is done before the message is given up.
+	// Most is the number of checks after which the message is dropped.
 	Most int
 }
 
-// half is a message that waits for the end of its transaction.
+// half is a message whose transaction is open.
 type half struct {
 	*message
-	due time.Time // of the next question
+	due time.Time // time of the next check
 }
 
 func (b *Broker) storeHalf(m *message) {
@@ -41,7 +41,8 @@ func (b *Broker) storeHalf(m *message) {
 	b.plan()
 }
 
-// firstCheck says when the producer of a half message is asked first: a message can have a time of its own, in seconds.
+// firstCheck returns the time of the first check of a half message. The message can have its own
+// delay in seconds.
 func (b *Broker) firstCheck(m *message) time.Time {
 	after := b.opts.Checks.After
 	if s, err := strconv.Atoi(m.properties.get(propImmunity)); err == nil && s >= 0 {
@@ -50,8 +51,8 @@ func (b *Broker) firstCheck(m *message) time.Time {
 	return time.UnixMilli(m.stored).Add(after)
 }
 
-// checkHalves asks the producers of those half messages for which it is time. Each time the message is stored anew,
-// with the number of questions.
+// checkHalves sends the checks that are due to the producers. Each check stores the message again,
+// with the number of checks.
 func (b *Broker) checkHalves(now time.Time) {
 	waiting := b.halves[:0:0]
 	for _, h := range b.halves {
@@ -77,7 +78,8 @@ func (b *Broker) checkHalves(now time.Time) {
 	b.halves = waiting
 }
 
-// askProducer asks one of the producers of the message's group, each in turn. Without one nobody is asked.
+// askProducer sends the check to one of the producers of the message's group, in turn. It does
+// nothing if there is no producer.
 func (b *Broker) askProducer(h *message) {
 	group := h.properties.get(propProducerGroup)
 	all := b.producers[group]
@@ -102,7 +104,8 @@ func (b *Broker) askProducer(h *message) {
 	p.send(c)
 }
 
-// undecided returns the offset of the first half message whose transaction has not ended, or of the next one.
+// undecided returns the offset of the first half message whose transaction is open, or the end of
+// the queue.
 func (b *Broker) undecided() int64 {
 	first := b.topics[halfTopic].queues[0].end()
 	for _, h := range b.halves {
@@ -111,8 +114,8 @@ func (b *Broker) undecided() int64 {
 	return first
 }
 
-// endTransaction commits or rolls back a half message. Clients send it one-way. One that says that the state is not
-// known has no answer, and the message stays.
+// endTransaction commits or rolls back a half message. Clients send this request one-way. A request
+// with an unknown state has no effect and gets no answer.
 func (b *Broker) endTransaction(_ peer, c *Command) *Command {
 	state := c.Number("commitOrRollback")
 	if state != transactionCommit && state != transactionRollback {

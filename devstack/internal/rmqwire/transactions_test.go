@@ -8,10 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// half sends a message whose transaction is open, of the producer group p.
+// half sends a message with an open transaction for the producer group p.
 func (b bench) half(body string) *Command {
 	b.t.Helper()
 	return b.call(&fakePeer{}, remoting.ReqSendMessage, map[string]string{
@@ -19,7 +19,7 @@ func (b bench) half(body string) *Command {
 	}, []byte(body))
 }
 
-// produce makes a peer a producer of a group.
+// produce registers a peer as a producer of a group.
 func (b bench) produce(p peer, group string) {
 	b.t.Helper()
 	body, err := json.Marshal(map[string]any{"clientID": "c", "producerDataSet": []any{map[string]string{"groupName": group}}})
@@ -79,7 +79,8 @@ func TestCheckByTheMessagesOwnTime(t *testing.T) {
 	})
 }
 
-// TestClockSetBack has messages that wait when the clock is set back: they are not left for longer than they asked for.
+// TestClockSetBack sets the clock back while messages wait. They do not wait longer than their
+// delay.
 func TestClockSetBack(t *testing.T) {
 	inBubble(t, Options{}, func(b bench) {
 		b.send("orders", "first", "DELAY\x01"+"3\x02")

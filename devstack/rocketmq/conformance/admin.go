@@ -11,12 +11,14 @@ import (
 	"time"
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// numberKey finds keys that are numbers, which the broker writes without quotes.
+// numberKey matches numeric keys, which the broker writes without quotes.
 var numberKey = regexp.MustCompile(`([{,])(\d+):`)
 
-// decode reads an answer's body into a value.
+// decode parses the body of an answer.
 func decode(t testing.TB, a frame, into any) {
 	t.Helper()
 	if a.Code != 0 {
@@ -27,10 +29,10 @@ func decode(t testing.TB, a frame, into any) {
 	}
 }
 
-// queueEntry is an entry of a table whose keys are queues.
+// queueEntry matches an entry of a table with queues as keys.
 var queueEntry = regexp.MustCompile(`\{"brokerName":"([^"]+)","queueId":(\d+),"topic":"([^"]+)"\}:(\{[^{}]*\}|-?\d+)`)
 
-// table reads the entries of an answer's table for a topic, by queue.
+// table returns the entries for a topic from the table in an answer, by queue.
 func table[V any](t testing.TB, a frame, topic string) map[int]V {
 	t.Helper()
 	want(t, "a table", a, 0)
@@ -51,7 +53,7 @@ func table[V any](t testing.TB, a frame, topic string) map[int]V {
 	return all
 }
 
-// groups looks at the settings of consumer groups, and at what is left of one that is deleted.
+// groups tests the settings of consumer groups and the state after a group is deleted.
 func (s *suite) groups(t *testing.T) {
 	topic, group := s.topic(t, "groups", 1), s.group(t, "groups")
 	w := dial(t, s.Broker)
@@ -68,7 +70,7 @@ func (s *suite) groups(t *testing.T) {
 		t.Errorf("a group has the settings %s", got)
 	}
 	s.put(t, w, topic, "a", "b")
-	eventually(t, patience, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
+	eventually.True(t, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
 	want(t, "commit", w.call(t, 15, of(topic, 0, "consumerGroup", group, "commitOffset", "1"), nil), 0)
 
 	want(t, "update", w.call(t, 200, nil, fmt.Appendf(nil, `{"groupName":%q,"consumeEnable":false,"retryMaxTimes":3}`, group)), 0)
@@ -95,7 +97,7 @@ func (s *suite) groups(t *testing.T) {
 	want(t, "pull creates the group again", w.call(t, 11, pullFields(topic, group, 0, flagSubscription), nil), 0)
 }
 
-// subscribers looks at what a group's members say of themselves.
+// subscribers tests the requests for the members of a group and their subscriptions.
 func (s *suite) subscribers(t *testing.T) {
 	topic, group := s.topic(t, "subs", 1), s.group(t, "subs")
 	w := dial(t, s.Broker)
@@ -128,17 +130,17 @@ func (s *suite) subscribers(t *testing.T) {
 	}
 	want(t, "commit", w.call(t, 15, of(topic, 0, "consumerGroup", group, "commitOffset", "0"), nil), 0)
 	decode(t, w.call(t, 300, map[string]string{"topic": topic}, nil), &who)
-	if !slices.Contains(who.Groups, group) { // RocketMQ 5.3.3 puts the topic beside it, in error
+	if !slices.Contains(who.Groups, group) { // RocketMQ 5.3.3 erroneously also returns the topic
 		t.Errorf("the topic is consumed by %q", who.Groups)
 	}
 }
 
-// progress looks at what consoles show of topics and groups.
+// progress tests the requests with which consoles show topics and the progress of groups.
 func (s *suite) progress(t *testing.T) {
 	topic, group := s.topic(t, "progress", 2), s.group(t, "progress")
 	w := dial(t, s.Broker)
 	s.put(t, w, topic, "a", "b", "c")
-	eventually(t, patience, "max is 3", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 3 })
+	eventually.True(t, "max is 3", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 3 })
 
 	stats := table[map[string]int64](t, w.call(t, 202, map[string]string{"topic": topic}, nil), topic)
 	if q := stats[0]; len(stats) != 2 || q["maxOffset"] != 3 || q["minOffset"] != 0 || q["lastUpdateTimestamp"] == 0 || stats[1]["maxOffset"] != 0 {
@@ -178,12 +180,13 @@ func (s *suite) progress(t *testing.T) {
 	}
 }
 
-// moveOffsets sets a group's offsets from outside: to those of another group, to a time, to an offset.
+// moveOffsets sets the offsets of a group as operators do: to those of another group, to a time and
+// to an offset.
 func (s *suite) moveOffsets(t *testing.T) {
 	topic, group, other := s.topic(t, "move", 2), s.group(t, "move"), s.group(t, "moved")
 	w := dial(t, s.Broker)
 	s.put(t, w, topic, "a", "b", "c")
-	eventually(t, patience, "max is 3", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 3 })
+	eventually.True(t, "max is 3", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 3 })
 	commit := func(offset string) {
 		want(t, "commit", w.call(t, 15, of(topic, 0, "consumerGroup", group, "commitOffset", offset), nil), 0)
 	}
@@ -208,7 +211,7 @@ func (s *suite) moveOffsets(t *testing.T) {
 		t.Errorf("reset to an hour ago: %v", got)
 	}
 	committed("reset to an hour ago", group, 0)
-	commit("2") // by a member that does not know it yet
+	commit("2") // sent by a member that does not know of the reset yet
 	committed("reset still", group, 0)
 	a := w.call(t, 11, pullFields(topic, group, 3, flagSubscription), nil)
 	want(t, "the next pull", a, 21)
@@ -226,7 +229,7 @@ func (s *suite) moveOffsets(t *testing.T) {
 	want(t, "reset of a topic that is not there", reset("topic", s.name("nowhere")), 17)
 }
 
-// delayOffsets looks at how many delayed messages of each level have been delivered.
+// delayOffsets tests the number of delivered messages for each delay level.
 func (s *suite) delayOffsets(t *testing.T) {
 	topic := s.topic(t, "levels", 1)
 	w := dial(t, s.Broker)
@@ -239,12 +242,12 @@ func (s *suite) delayOffsets(t *testing.T) {
 	}
 	before := at("2")
 	send(t, s.producer(t, "levels"), texts(topic, "later")[0].WithDelayTimeLevel(2))
-	eventually(t, patience, "it is delivered and counted", func() bool {
+	eventually.True(t, "it is delivered and counted", func() bool {
 		return at("2") > before && w.call(t, 30, of(topic, 0), nil).number("offset") == 1
 	})
 }
 
-// keys finds messages by what producers call them.
+// keys finds messages by the keys and IDs that producers set.
 func (s *suite) keys(t *testing.T) {
 	topic := s.topic(t, "keys", 1)
 	w := dial(t, s.Broker)
@@ -267,7 +270,7 @@ func (s *suite) keys(t *testing.T) {
 		}
 		return bodies(a)
 	}
-	eventually(t, patience, "both are indexed", func() bool { return len(find("both")) == 2 })
+	eventually.True(t, "both are indexed", func() bool { return len(find("both")) == 2 })
 	tests := []struct {
 		name string
 		got  []string

@@ -10,14 +10,16 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/apache/rocketmq-client-go/v2/producer"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// put sends texts to queue 0 of a topic.
+// put sends messages with the given bodies to queue 0 of a topic.
 func (s *suite) put(t testing.TB, w *wire, topic string, bodies ...string) {
 	t.Helper()
 	for _, body := range bodies {
 		var a frame
-		eventually(t, patience, "the broker is not too busy", func() bool {
+		eventually.True(t, "the broker is not too busy", func() bool {
 			a = w.call(t, 310, map[string]string{
 				"a": s.name("p-raw"), "b": topic, "c": "TBW102", "d": "4", "e": "0", "f": "0",
 				"g": strconv.FormatInt(time.Now().UnixMilli(), 10), "h": "0", "i": "TAGS\x01" + body + "\x02", "j": "0", "k": "false", "m": "false",
@@ -56,7 +58,8 @@ func (s *suite) route(t *testing.T) {
 			Perm  int `json:"perm"`
 		} `json:"queueDatas"`
 	}
-	// The broker's addresses have numbers for keys, which is no JSON; what is looked for comes in any order.
+	// The broker's addresses have numeric keys without quotes, which is not valid JSON. The order
+	// of the other parts varies.
 	if i := slices.Index(a.body, '{'); i < 0 {
 		t.Fatalf("the route is %q", a.body)
 	}
@@ -73,10 +76,10 @@ func (s *suite) offsets(t *testing.T) {
 	w := dial(t, s.Broker)
 	wantNumber(t, "max of an empty queue", w.call(t, 30, of(topic, 0), nil), "offset", 0)
 	s.put(t, w, topic, "a", "b", "c")
-	eventually(t, patience, "max is 3", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 3 })
+	eventually.True(t, "max is 3", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 3 })
 	wantNumber(t, "min", w.call(t, 31, of(topic, 0), nil), "offset", 0)
 	wantNumber(t, "max of the other queue", w.call(t, 30, of(topic, 1), nil), "offset", 0)
-	for _, n := range []int64{2, 1} { // also backwards
+	for _, n := range []int64{2, 1} { // an offset may also decrease
 		want(t, "commit", w.call(t, 15, of(topic, 0, "consumerGroup", group, "commitOffset", strconv.FormatInt(n, 10)), nil), 0)
 		wantNumber(t, "committed", w.call(t, 14, of(topic, 0, "consumerGroup", group), nil), "offset", n)
 	}
@@ -86,7 +89,7 @@ func (s *suite) offsetsMissing(t *testing.T) {
 	topic, group := s.topic(t, "young", 2), s.group(t, "young")
 	w := dial(t, s.Broker)
 	s.put(t, w, topic, "a", "b")
-	eventually(t, patience, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
+	eventually.True(t, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
 	wantNumber(t, "a group that has committed nothing, on a young queue", w.call(t, 14, of(topic, 0, "consumerGroup", group), nil), "offset", 0)
 	want(t, "the same, told that zero is no answer",
 		w.call(t, 14, of(topic, 0, "consumerGroup", group, "setZeroIfNotFound", "false"), nil), 22)
@@ -96,7 +99,7 @@ func (s *suite) searchByTime(t *testing.T) {
 	topic := s.topic(t, "search", 1)
 	w := dial(t, s.Broker)
 	s.put(t, w, topic, "a", "b")
-	eventually(t, patience, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
+	eventually.True(t, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
 	at := func(d time.Duration) map[string]string {
 		return of(topic, 0, "timestamp", strconv.FormatInt(time.Now().Add(d).UnixMilli(), 10))
 	}
@@ -104,7 +107,7 @@ func (s *suite) searchByTime(t *testing.T) {
 	wantNumber(t, "in an hour", w.call(t, 29, at(time.Hour), nil), "offset", 2)
 }
 
-// pullFields ask for up to 10 messages; more names further fields.
+// pullFields returns the fields of a pull for up to 10 messages. more contains further fields.
 func pullFields(topic, group string, offset int64, sysFlag int, more ...string) map[string]string {
 	return of(topic, 0, append([]string{
 		"consumerGroup", group, "queueOffset", strconv.FormatInt(offset, 10), "maxMsgNums", "10",
@@ -131,7 +134,7 @@ func (s *suite) pull(t *testing.T) {
 	topic, group := s.topic(t, "pull", 1), s.group(t, "pull")
 	w := dial(t, s.Broker)
 	s.put(t, w, topic, "a", "b", "c", "d")
-	eventually(t, patience, "max is 4", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 4 })
+	eventually.True(t, "max is 4", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 4 })
 	a := w.call(t, 11, pullFields(topic, group, 1, flagSubscription, "maxMsgNums", "2"), nil)
 	want(t, "pull", a, 0)
 	if got := bodies(a); !slices.Equal(got, []string{"b", "c"}) {
@@ -163,7 +166,8 @@ func (s *suite) pullWaits(t *testing.T) {
 	if waited := time.Since(begin); waited < 250*time.Millisecond {
 		t.Errorf("it waited %v", waited)
 	}
-	// The message that does not match is passed over: in silence if the pull waits already, else in an answer of its own.
+	// The message that does not match is skipped. If the pull is already waiting, this happens
+	// without an answer; otherwise the pull gets a separate answer.
 	id := w.post(t, 11, pullFields(topic, group, 0, flagSubscription|flagWait, "subscription", "yes"), nil)
 	s.put(t, other, topic, "no", "yes")
 	a = w.await(t, patience, func(f frame) bool { return f.Flag&1 == 1 && f.Opaque == id })
@@ -180,7 +184,7 @@ func (s *suite) pullOutside(t *testing.T) {
 	topic, group := s.topic(t, "outside", 1), s.group(t, "outside")
 	w := dial(t, s.Broker)
 	s.put(t, w, topic, "a", "b")
-	eventually(t, patience, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
+	eventually.True(t, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
 	a := w.call(t, 11, pullFields(topic, group, 7, flagSubscription|flagWait), nil)
 	want(t, "a pull beyond the end", a, 21)
 	if got := a.number("nextBeginOffset"); got != 2 {
@@ -193,7 +197,7 @@ func (s *suite) pullCommits(t *testing.T) {
 	topic, group := s.topic(t, "commits", 1), s.group(t, "commits")
 	w := dial(t, s.Broker)
 	s.put(t, w, topic, "a", "b")
-	eventually(t, patience, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
+	eventually.True(t, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
 	fields := pullFields(topic, group, 1, flagSubscription|flagWait|flagCommit, "commitOffset", "1")
 	want(t, "pull", w.call(t, 11, fields, nil), 0)
 	wantNumber(t, "committed", w.call(t, 14, of(topic, 0, "consumerGroup", group), nil), "offset", 1)
@@ -223,7 +227,7 @@ func listed(t testing.TB, w *wire, group string) []string {
 	return got.IDs
 }
 
-// noticed waits for the notice that a group's members have changed.
+// noticed waits for the notification that the members of a group have changed.
 func noticed(t testing.TB, w *wire, group string) {
 	t.Helper()
 	w.await(t, patience, func(f frame) bool { return f.Flag&1 == 0 && f.Code == 40 && f.Fields["consumerGroup"] == group })
@@ -243,8 +247,8 @@ func (s *suite) members(t *testing.T) {
 	if err := b.conn.Close(); err != nil {
 		t.Fatal(err)
 	}
-	noticed(t, a, group) // the end of a connection is the end of the member
-	eventually(t, patience, "one is left", func() bool { return slices.Equal(listed(t, a, group), []string{"one"}) })
+	noticed(t, a, group) // the end of the connection ends the membership
+	eventually.True(t, "one is left", func() bool { return slices.Equal(listed(t, a, group), []string{"one"}) })
 }
 
 func (s *suite) unregister(t *testing.T) {

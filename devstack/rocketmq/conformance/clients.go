@@ -13,22 +13,24 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/apache/rocketmq-client-go/v2/producer"
 	"github.com/apache/rocketmq-client-go/v2/rlog"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// SilenceClients keeps the client library from writing what it does to standard output. It is for a TestMain.
+// SilenceClients disables the logs of the client library on standard output. Call it in TestMain.
 func SilenceClients() { rlog.SetLogLevel("fatal") }
 
 func (s *suite) names() primitive.NsResolver {
 	return primitive.NewPassthroughResolver([]string{s.NameServer})
 }
 
-// topic creates a topic.
+// topic creates a topic and returns its name.
 func (s *suite) topic(t testing.TB, what string, queues int) string {
 	t.Helper()
 	name := s.name(what)
 	s.setQueues(t, name, queues)
 	w := dial(t, s.NameServer)
-	eventually(t, patience, "the name server knows the topic", func() bool {
+	eventually.True(t, "the name server knows the topic", func() bool {
 		return w.call(t, 105, map[string]string{"topic": name}, nil).Code == 0
 	})
 	return name
@@ -46,8 +48,8 @@ func (s *suite) setQueues(t testing.TB, topic string, queues int) {
 	}
 }
 
-// group creates a consumer group with its retry topic. Without the topic, which the first heartbeat creates, a consumer
-// asks for its retries after its next rebalance only, 20 s later.
+// group creates a consumer group with its retry topic. Otherwise the first heartbeat would create
+// the topic, and consumers would read retries only after their next rebalance, 20 s later.
 func (s *suite) group(t testing.TB, what string) string {
 	t.Helper()
 	name := s.name("g-" + what)
@@ -76,17 +78,19 @@ func (s *suite) producer(t testing.TB, what string) rocketmq.Producer {
 	return p
 }
 
-// busy is the answer of a real broker on a busy machine that has not looked at a request in 200 ms. Nothing is stored.
+// busy is the answer code of a real broker on a busy machine that did not process a request within
+// 200 ms. The broker then stores nothing.
 const busy = 2
 
-// send sends messages one by one, until the broker takes them, and returns where they are.
+// send sends messages one by one and returns their positions. It repeats a message while the broker
+// is busy.
 func send(t testing.TB, p rocketmq.Producer, all ...*primitive.Message) []*primitive.SendResult {
 	t.Helper()
 	var results []*primitive.SendResult
 	for _, m := range all {
 		var r *primitive.SendResult
 		var err error
-		eventually(t, patience, "the broker is not too busy", func() bool {
+		eventually.True(t, "the broker is not too busy", func() bool {
 			r, err = p.SendSync(t.Context(), m)
 			return err == nil || !strings.Contains(err.Error(), "CODE: "+strconv.Itoa(busy)+",")
 		})
@@ -109,7 +113,7 @@ func texts(topic string, bodies ...string) []*primitive.Message {
 	return all
 }
 
-// inbox is what a consumer has handled.
+// inbox contains the messages that a consumer has received.
 type inbox struct {
 	mu  sync.Mutex
 	all []*primitive.MessageExt
@@ -127,7 +131,7 @@ func (b *inbox) list() []*primitive.MessageExt {
 	return append([]*primitive.MessageExt(nil), b.all...)
 }
 
-// counts says how often each body was handled.
+// counts returns the number of calls of the handler by body.
 func (b *inbox) counts() map[string]int {
 	n := map[string]int{}
 	for _, m := range b.list() {
@@ -136,7 +140,8 @@ func (b *inbox) counts() map[string]int {
 	return n
 }
 
-// consume starts a push consumer of a topic that records each message and does what handle says.
+// consume starts a push consumer of a topic. The consumer records each message and returns the
+// result of handle.
 func (s *suite) consume(t testing.TB, group, instance, topic string, sel consumer.MessageSelector,
 	handle func(*primitive.MessageExt) consumer.ConsumeResult, opts ...consumer.Option,
 ) (*inbox, func()) {

@@ -1,4 +1,5 @@
-// Package conformance is the suite that keeps the RocketMQ of devstack/rocketmq like the real one: [Run] passes against
-// both. It uses rocketmq-client-go v2 as a service does, and for answers that this client hides its own frames. The
-// real one it was run against is 5.3.3, a name server and a broker named broker-a.
+// Package conformance contains the test suite that ensures that the server of devstack/rocketmq
+// behaves like a real RocketMQ: [Run] passes against both. The suite uses rocketmq-client-go v2 as
+// a service does. For answers that this client hides, it sends its own frames. It was run against
+// RocketMQ 5.3.3 with a name server and a broker named broker-a.
 package conformance

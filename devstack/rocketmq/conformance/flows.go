@@ -11,6 +11,8 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 func (s *suite) sendReceive(t *testing.T) {
@@ -24,7 +26,7 @@ func (s *suite) sendReceive(t *testing.T) {
 		m.WithProperty("colour", "blue")
 		sent[string(m.Body)] = send(t, p, m)[0]
 	}
-	eventually(t, patience, "all are handled", func() bool { return len(box.counts()) == len(sent) })
+	eventually.True(t, "all are handled", func() bool { return len(box.counts()) == len(sent) })
 	queues := map[int]bool{}
 	for _, m := range box.list() {
 		r := sent[string(m.Body)]
@@ -77,9 +79,9 @@ func (s *suite) waysToSend(t *testing.T) {
 		t.Fatal(err)
 	}
 	wg.Wait()
-	big := strings.Repeat("abcdefgh", 20_000) // compressed by the client
+	big := strings.Repeat("abcdefgh", 20_000) // the client compresses it
 	send(t, p, texts(topic, big)...)
-	eventually(t, patience, "all are handled", func() bool { return len(box.counts()) == 6 })
+	eventually.True(t, "all are handled", func() bool { return len(box.counts()) == 6 })
 	for _, m := range box.list() {
 		if body := string(m.Body); strings.HasPrefix(body, "b") && m.GetProperty("colour") != "green-"+body {
 			t.Errorf("%s of the batch has %v", body, m.GetProperties())
@@ -102,7 +104,7 @@ func (s *suite) tags(t *testing.T) {
 		}
 		send(t, p, m)
 	}
-	eventually(t, patience, "three are handled", func() bool { return len(box.counts()) >= 3 })
+	eventually.True(t, "three are handled", func() bool { return len(box.counts()) >= 3 })
 	for _, want := range []string{"0a", "2b", "5a"} {
 		if box.counts()[want] == 0 {
 			t.Errorf("%s did not come: %v", want, box.counts())
@@ -119,13 +121,13 @@ func (s *suite) delayed(t *testing.T) {
 	p := s.producer(t, "delayed")
 	send(t, p, texts(topic, "later")[0].WithDelayTimeLevel(1))
 	send(t, p, texts(topic, "now")[0])
-	eventually(t, patience, "both are handled", func() bool { return len(box.counts()) == 2 })
+	eventually.True(t, "both are handled", func() bool { return len(box.counts()) == 2 })
 	for _, m := range box.list() {
 		waited := time.Duration(m.StoreTimestamp-m.BornTimestamp) * time.Millisecond
 		if string(m.Body) != "later" {
 			continue
 		}
-		// The broker rounds to its tick.
+		// The broker rounds the time to its timer interval.
 		if waited < s.FirstDelay-100*time.Millisecond {
 			t.Errorf("a message of level 1 was stored after %v, want %v", waited, s.FirstDelay)
 		}
@@ -147,7 +149,7 @@ func (s *suite) retries(t *testing.T) {
 	m := texts(topic, "again")[0]
 	m.WithProperty("colour", "blue")
 	sent := send(t, p, m)[0]
-	eventually(t, s.RetryWait, "handled three times", func() bool { return len(box.list()) >= 3 })
+	eventually.True(t, "handled three times", func() bool { return len(box.list()) >= 3 })
 	var stored int64
 	for i, m := range box.list() {
 		if int(m.ReconsumeTimes) != i || m.Topic != topic || m.MsgId != sent.MsgID || m.GetProperty("colour") != "blue" {
@@ -171,10 +173,10 @@ func (s *suite) twoMembers(t *testing.T) {
 	}
 	a, _ := s.consume(t, group, "two-a", topic, consumer.MessageSelector{}, nil)
 	b, stop := s.consume(t, group, "two-b", topic, consumer.MessageSelector{}, nil)
-	eventually(t, patience, "the group has two members", func() bool { return count() == 2 })
+	eventually.True(t, "the group has two members", func() bool { return count() == 2 })
 	p := s.producer(t, "two")
 	n := 0
-	eventually(t, patience, "both work", func() bool {
+	eventually.True(t, "both work", func() bool {
 		n++
 		send(t, p, texts(topic, "m"+strconv.Itoa(n))...)
 		return len(a.list()) > 0 && len(b.list()) > 0
@@ -186,12 +188,12 @@ func (s *suite) twoMembers(t *testing.T) {
 		}
 		return sum
 	}
-	eventually(t, patience, "all are handled", func() bool { return len(all()) == n })
+	eventually.True(t, "all are handled", func() bool { return len(all()) == n })
 	stop()
-	eventually(t, patience, "the group has one member", func() bool { return count() == 1 })
+	eventually.True(t, "the group has one member", func() bool { return count() == 1 })
 	for range 8 {
 		n++
 		send(t, p, texts(topic, "m"+strconv.Itoa(n))...)
 	}
-	eventually(t, patience, "the one that stays handles all", func() bool { return len(all()) == n })
+	eventually.True(t, "the one that stays handles all", func() bool { return len(all()) == n })
 }

@@ -10,10 +10,12 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// deadLetters has a message that is given up, and sends it again as consoles do: by having a consumer handle it, and as
-// a new message of its old topic.
+// deadLetters lets a message become a dead letter and then sends it again in the two ways that
+// consoles use: as a direct delivery to a consumer, and as a new message to the original topic.
 func (s *suite) deadLetters(t *testing.T) {
 	topic, group := s.topic(t, "dead", 1), s.group(t, "dead")
 	var mended atomic.Bool
@@ -27,7 +29,7 @@ func (s *suite) deadLetters(t *testing.T) {
 	m.WithProperty("colour", "blue")
 	sent := send(t, s.producer(t, "dead"), m)[0]
 	w, letters := dial(t, s.Broker), "%DLQ%"+group
-	eventually(t, s.RetryWait, "the dead letter is there", func() bool {
+	eventually.True(t, "the dead letter is there", func() bool {
 		return w.call(t, 30, of(letters, 0), nil).number("offset") == 1
 	})
 	if got := box.counts()["hopeless"]; got != 2 {
@@ -45,17 +47,18 @@ func (s *suite) deadLetters(t *testing.T) {
 	}
 
 	mended.Store(true)
-	// The client library knows only its subscriptions and its retries, so this is the first of the three messages.
+	// The client library accepts only messages of its subscriptions and its retries, so this is the
+	// first of the three messages.
 	direct := map[string]string{"consumerGroup": group, "clientId": s.clientOf(t, w, group), "msgId": sent.OffsetMsgID, "topic": topic}
 	a := w.call(t, 309, direct, nil)
 	var result struct {
-		Result int `json:"consumeResult"` // the client library's numbers: 0 is success
+		Result int `json:"consumeResult"` // as defined by the client library; 0 is success
 	}
 	if err := json.Unmarshal(a.body, &result); err != nil || result.Result != 0 {
 		t.Errorf("handled directly: answer %d (%s), %s", a.Code, a.Remark, a.body)
 	}
 	s.resend(t, w, topic, letter)
-	eventually(t, patience, "it is handled twice more", func() bool { return box.counts()["hopeless"] == 4 })
+	eventually.True(t, "it is handled twice more", func() bool { return box.counts()["hopeless"] == 4 })
 	for i, m := range box.list()[2:] {
 		if m.Topic != topic || m.GetProperty("colour") != "blue" || m.GetProperty("UNIQ_KEY") != sent.MsgID {
 			t.Errorf("sent again (%d), it came from %q with %v", i, m.Topic, m.GetProperties())
@@ -65,14 +68,14 @@ func (s *suite) deadLetters(t *testing.T) {
 	want(t, "handled by nobody", w.call(t, 309, direct, nil), 1)
 }
 
-// resend sends a message with all the properties that it has.
+// resend sends a message with all of its properties.
 func (s *suite) resend(t *testing.T, w *wire, topic string, m *primitive.MessageExt) {
 	t.Helper()
 	var text strings.Builder
 	for name, value := range m.GetProperties() {
 		text.WriteString(name + "\x01" + value + "\x02")
 	}
-	eventually(t, patience, "the broker is not too busy", func() bool {
+	eventually.True(t, "the broker is not too busy", func() bool {
 		return w.call(t, 310, map[string]string{
 			"a": s.name("p-raw"), "b": topic, "c": "TBW102", "d": "4", "e": "0", "f": "0", "g": strconv.FormatInt(time.Now().UnixMilli(), 10),
 			"h": "0", "i": text.String(), "j": "0", "k": "false", "m": "false",
@@ -80,7 +83,7 @@ func (s *suite) resend(t *testing.T, w *wire, topic string, m *primitive.Message
 	})
 }
 
-// clientOf returns the client id of a group's only member.
+// clientOf returns the client ID of the group's only member.
 func (s *suite) clientOf(t *testing.T, w *wire, group string) string {
 	t.Helper()
 	ids := listed(t, w, group)

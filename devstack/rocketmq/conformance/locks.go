@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// lock locks (41) or unlocks (42) queues for a client and returns those that it has got.
+// lock locks (41) or unlocks (42) queues for a client. It returns the queues for which the client
+// got the lock.
 func (s *suite) lock(t *testing.T, w *wire, code int, group, topic, client string, ids ...int) []int {
 	t.Helper()
 	type queue struct {
@@ -50,11 +51,11 @@ func (s *suite) locks(t *testing.T) {
 		want   []int
 	}{
 		{41, "one", []int{0}, []int{0}},
-		{41, "one", []int{0}, []int{0}}, // again
+		{41, "one", []int{0}, []int{0}}, // repeated
 		{41, "two", []int{0, 1}, []int{1}},
-		{42, "two", []int{0}, nil}, // not its own: without effect
+		{42, "two", []int{0}, nil}, // no effect, because the client does not hold the lock
 		{41, "two", []int{0}, nil},
-		{42, "one", []int{0}, nil}, // in another's name, if the body says so
+		{42, "one", []int{0}, nil}, // any client may unlock if the body contains the holder's ID
 		{41, "two", []int{0}, []int{0}},
 	}
 	for i, step := range steps {

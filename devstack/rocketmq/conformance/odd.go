@@ -9,9 +9,12 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// nothingThere asks about topics, queues and groups that do not exist, which the broker answers in many ways.
+// nothingThere sends requests for topics, queues and groups that do not exist. The broker answers
+// them in different ways.
 func (s *suite) nothingThere(t *testing.T) {
 	topic, group, nowhere := s.topic(t, "there", 2), s.group(t, "there"), s.name("nowhere")
 	w := dial(t, s.Broker)
@@ -45,7 +48,7 @@ func (s *suite) nothingThere(t *testing.T) {
 	}
 }
 
-// oddRequests ask for what the broker will not do.
+// oddRequests tests requests that the broker refuses.
 func (s *suite) oddRequests(t *testing.T) {
 	topic, group := s.topic(t, "odd", 1), s.group(t, "odd")
 	w := dial(t, s.Broker)
@@ -58,7 +61,7 @@ func (s *suite) oddRequests(t *testing.T) {
 		t.Errorf("the next offset is %d, want 0", got)
 	}
 	s.put(t, w, topic, "a")
-	eventually(t, patience, "max is 1", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 1 })
+	eventually.True(t, "max is 1", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 1 })
 	a = w.call(t, 11, pullFields(topic, group, -1, flagSubscription), nil)
 	want(t, "pull before the beginning", a, 21)
 	want(t, "pull by a group that is created by it", w.call(t, 11, pullFields(topic, s.name("g-new"), 1, flagSubscription), nil), 19)
@@ -69,7 +72,7 @@ func (s *suite) oddRequests(t *testing.T) {
 	want(t, "send back of a message that is not there", w.call(t, 36, back, nil), 1)
 }
 
-// permissions has a topic that may only be read, and then only written.
+// permissions tests a topic that is first read-only and then write-only.
 func (s *suite) permissions(t *testing.T) {
 	topic, group := s.topic(t, "perm", 1), s.group(t, "perm")
 	w := dial(t, s.Broker)
@@ -88,14 +91,14 @@ func (s *suite) permissions(t *testing.T) {
 		}
 	}
 	allow("4")
-	s.put(t, w, topic, "a") // clients would not, as the route tells them
-	eventually(t, patience, "it can be read", func() bool { return w.call(t, 11, pullFields(topic, group, 0, flagSubscription), nil).Code == 0 })
+	s.put(t, w, topic, "a") // clients would not send it, because the route contains the permission
+	eventually.True(t, "it can be read", func() bool { return w.call(t, 11, pullFields(topic, group, 0, flagSubscription), nil).Code == 0 })
 	allow("2")
 	s.put(t, w, topic, "a")
 	want(t, "pull", w.call(t, 11, pullFields(topic, group, 0, flagSubscription), nil), 16)
 }
 
-// properties looks at what the broker adds to the properties of messages of all kinds.
+// properties tests the properties that the broker adds to different kinds of messages.
 func (s *suite) properties(t *testing.T) {
 	topic, group := s.topic(t, "props", 1), s.group(t, "props")
 	box, _ := s.consume(t, group, "props", topic, consumer.MessageSelector{}, func(m *primitive.MessageExt) consumer.ConsumeResult {
@@ -111,7 +114,7 @@ func (s *suite) properties(t *testing.T) {
 	if _, err := p.SendSync(t.Context(), all[3:]...); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, s.RetryWait, "all are handled", func() bool { return len(box.list()) >= 6 })
+	eventually.True(t, "all are handled", func() bool { return len(box.list()) >= 6 })
 	const always = "CLUSTER MSG_REGION TRACE_ON UNIQ_KEY"
 	wanted := map[string]string{
 		"plain 0": always, "retry 0": always, "batch 0": "CLUSTER MSG_REGION TRACE_ON",

@@ -10,10 +10,12 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// frame is a request or an answer as it is on the wire. The suite has its own reader and writer, so that it cannot
-// agree with a server's mistakes.
+// frame is a request or an answer as encoded on the wire. The suite has its own encoder and
+// decoder, so that it does not share faults with the server.
 type frame struct {
 	Code     int               `json:"code"`
 	Language string            `json:"language"`
@@ -30,11 +32,10 @@ type wire struct {
 	conn   net.Conn
 	r      *bufio.Reader
 	opaque int
-	inbox  []frame // requests of the server and answers that came while another was waited for
+	inbox  []frame // requests of the server, and answers that arrived while the test waited for another one
 }
 
-// patience is how long the suite waits for what should happen at once, on a machine that is busy.
-const patience = 30 * time.Second
+const patience = eventually.Limit
 
 func dial(t testing.TB, addr string) *wire {
 	t.Helper()
@@ -46,7 +47,7 @@ func dial(t testing.TB, addr string) *wire {
 	return &wire{conn: conn, r: bufio.NewReader(conn)}
 }
 
-// post sends a request and returns what its answer will be known by.
+// post sends a request and returns the number that its answer will contain.
 func (w *wire) post(t testing.TB, code int, fields map[string]string, body []byte) int {
 	t.Helper()
 	w.opaque++
@@ -70,7 +71,8 @@ func (w *wire) call(t testing.TB, code int, fields map[string]string, body []byt
 	return w.await(t, patience, func(f frame) bool { return f.Flag&1 == 1 && f.Opaque == id })
 }
 
-// await returns the first frame that matches, of those that came already or come in time.
+// await returns the first frame that matches. It checks the frames that have already arrived, and
+// then waits for new ones until the limit.
 func (w *wire) await(t testing.TB, limit time.Duration, match func(frame) bool) frame {
 	t.Helper()
 	for i, f := range w.inbox {
@@ -112,7 +114,7 @@ func (w *wire) read() (f frame, err error) {
 	return f, err
 }
 
-// number reads a numeric field, -1 if it is none.
+// number returns the value of a numeric field, or -1 if it is missing or invalid.
 func (f frame) number(name string) int64 {
 	n, err := strconv.ParseInt(f.Fields[name], 10, 64)
 	if err != nil {
@@ -121,7 +123,7 @@ func (f frame) number(name string) int64 {
 	return n
 }
 
-// of names a queue in a request.
+// of returns request fields that identify a queue. more contains further fields.
 func of(topic string, queue int, more ...string) map[string]string {
 	fields := map[string]string{"topic": topic, "queueId": strconv.Itoa(queue)}
 	for i := 0; i+1 < len(more); i += 2 {
@@ -130,7 +132,7 @@ func of(topic string, queue int, more ...string) map[string]string {
 	return fields
 }
 
-// beat is the body of a heartbeat of a consumer of one topic.
+// beat returns the body of a heartbeat for a consumer of one topic.
 func beat(client, group, topic string) []byte {
 	return fmt.Appendf(nil, `{"clientID":%q,"producerDataSet":[],"consumerDataSet":[{"groupName":%q,"consumeType":"CONSUME_PASSIVELY",`+
 		`"messageModel":"CLUSTERING","consumeFromWhere":"CONSUME_FROM_LAST_OFFSET","unitMode":false,"subscriptionDataSet":[`+

@@ -7,21 +7,26 @@ import (
 	"time"
 )
 
-// Target is a server under test: a name server and one broker that create consumer groups by themselves, as RocketMQ
-// does unless told otherwise, and that selects messages by SQL92 expressions (enablePropertyFilter=true).
+// Target is the tested RocketMQ: a name server and one broker. The broker must create consumer
+// groups automatically, which is the default of RocketMQ, and support SQL92 selectors
+// (enablePropertyFilter=true).
 type Target struct {
-	// NameServer is the name server's address as IPv4:port, Broker the broker's.
+	// NameServer is the name server's address as IPv4:port. Broker is the broker's address.
 	NameServer, Broker string
-	// FirstDelay is the length of delay level 1; zero means 1 s, as on RocketMQ.
+	// FirstDelay is the duration of delay level 1. Zero stands for 1 s, as in RocketMQ.
 	FirstDelay time.Duration
-	// Checks is how often a producer is asked about a transaction before its message is given up (transactionCheckMax);
-	// zero means 15, as on RocketMQ. The suite is quick only where that is little, and the time between questions short.
+	// Checks is the number of checks of a transaction before its message is dropped
+	// (transactionCheckMax). Zero stands for 15, as in RocketMQ. The suite takes long unless this
+	// number is low and the interval between checks is short.
 	Checks int
-	// RetryWait is how long to wait for a message to be tried again at level 3 and 4; zero means two minutes.
+	// RetryWait has no effect, because all waits have the same timeout.
+	//
+	// Deprecated: leave it zero.
 	RetryWait time.Duration
 }
 
-// Run runs the whole suite, its tests in parallel. It creates topics and groups whose names begin with "conf-".
+// Run runs the whole suite with parallel tests. It creates topics and groups with the prefix
+// "conf-".
 func Run(t *testing.T, target Target) {
 	t.Helper()
 	if target.NameServer == "" || target.Broker == "" {
@@ -32,9 +37,6 @@ func Run(t *testing.T, target Target) {
 	}
 	if target.Checks <= 0 {
 		target.Checks = 15
-	}
-	if target.RetryWait <= 0 {
-		target.RetryWait = 2 * time.Minute
 	}
 	s := &suite{Target: target, run: fmt.Sprintf("%08x", rand.Uint32())}
 	for name, test := range s.tests() {
@@ -57,6 +59,8 @@ func (s *suite) tests() map[string]func(*testing.T) {
 		"tags":                  s.tags,
 		"delayed":               s.delayed,
 		"retries":               s.retries,
+		"narrow retry topic":    s.retryQueues,
+		"long names":            s.longNames,
 		"dead letters":          s.deadLetters,
 		"transactions":          s.transactions,
 		"endings":               s.endings,
@@ -90,19 +94,5 @@ func (s *suite) tests() map[string]func(*testing.T) {
 	}
 }
 
-// name returns a name of this run.
+// name returns a name that is unique to this run.
 func (s *suite) name(what string) string { return "conf-" + s.run + "-" + what }
-
-// eventually waits until the condition holds.
-func eventually(t testing.TB, limit time.Duration, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(limit)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("after %v still not: %s", limit, what)
-		}
-		<-tick.C
-	}
-}

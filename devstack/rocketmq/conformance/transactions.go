@@ -13,9 +13,12 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/apache/rocketmq-client-go/v2/producer"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// teller ends transactions as the bodies of the messages say: at once, or when it is asked for the second time.
+// teller ends transactions according to the bodies of their messages: at once, or at the second
+// check.
 type teller struct {
 	mu    sync.Mutex
 	asked map[string]int
@@ -51,8 +54,8 @@ func (l *teller) times() map[string]int {
 	return maps.Clone(l.asked)
 }
 
-// transactions has messages that are committed and rolled back, some of them only when the broker asks, and one that is
-// neither, however often it does.
+// transactions tests messages that are committed or rolled back, some of them only at a check of
+// the broker, and one whose transaction remains open.
 func (s *suite) transactions(t *testing.T) {
 	topic, group := s.topic(t, "tx", 1), s.group(t, "tx")
 	box, _ := s.consume(t, group, "tx", topic, consumer.MessageSelector{}, nil)
@@ -73,18 +76,18 @@ func (s *suite) transactions(t *testing.T) {
 		if _, err := p.SendMessageInTransaction(t.Context(), m); err != nil {
 			t.Fatal(err)
 		}
-		if i == 0 { // a producer's first heartbeat comes a second after its start, to the brokers that it knows by then
-			eventually(t, patience, "the broker knows whom to ask", func() bool {
+		if i == 0 { // a producer sends its first heartbeat a second after its start, to the brokers that it then knows
+			eventually.True(t, "the broker knows whom to ask", func() bool {
 				return w.call(t, 204, map[string]string{"producerGroup": s.name("p-tx")}, nil).Code == 0
 			})
 		}
 	}
-	eventually(t, patience, "both that are committed are handled", func() bool { return len(box.counts()) >= 2 })
-	eventually(t, patience, "the message without an end is given up", func() bool { return l.times()["never"] >= s.Checks })
+	eventually.True(t, "both that are committed are handled", func() bool { return len(box.counts()) >= 2 })
+	eventually.True(t, "the message without an end is given up", func() bool { return l.times()["never"] >= s.Checks })
 	if got := slices.Sorted(maps.Keys(box.counts())); !slices.Equal(got, []string{"late yes", "yes"}) {
 		t.Errorf("handled %q, want those that are committed only", got)
 	}
-	// Of a transaction that has just ended the broker may ask once more.
+	// The broker may check a transaction once more although it has just ended.
 	if got := l.times(); got["never"] != s.Checks || got["late yes"] < 2 || got["late no"] < 2 {
 		t.Errorf("asked %v times, want %d and twice", got, s.Checks)
 	}
@@ -95,12 +98,13 @@ func (s *suite) transactions(t *testing.T) {
 	}
 }
 
-// endings ends a transaction in ways that clients do not, and looks at what has become of the message.
+// endings ends a transaction in ways that clients do not use, and checks the resulting state of the
+// message.
 func (s *suite) endings(t *testing.T) {
 	topic := s.topic(t, "endings", 1)
 	w := dial(t, s.Broker)
 	var a frame
-	eventually(t, patience, "the broker is not too busy", func() bool {
+	eventually.True(t, "the broker is not too busy", func() bool {
 		a = w.call(t, 310, map[string]string{
 			"a": "p", "b": topic, "c": "TBW102", "d": "4", "e": "0", "f": "4", "g": strconv.FormatInt(time.Now().UnixMilli(), 10),
 			"h": "0", "i": "TRAN_MSG\x01true\x02PGROUP\x01p\x02UNIQ_KEY\x01" + s.name("endings") + "\x02", "j": "0", "k": "false", "m": "false",
@@ -123,10 +127,10 @@ func (s *suite) endings(t *testing.T) {
 	want(t, "the end of another message", end("p", "99999", "8"), 1)
 	wantNumber(t, "not committed yet", w.call(t, 30, of(topic, 0), nil), "offset", 0)
 	want(t, "commit", end("p", offset, "8"), 0)
-	eventually(t, patience, "max is 1", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 1 })
+	eventually.True(t, "max is 1", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 1 })
 	want(t, "rollback after that", end("p", offset, "12"), 0)
-	want(t, "commit again", end("p", offset, "8"), 0) // the broker believes it
-	eventually(t, patience, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
+	want(t, "commit again", end("p", offset, "8"), 0) // the broker commits the message a second time
+	eventually.True(t, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
 	pulled := primitive.DecodeMessage(w.call(t, 11, pullFields(topic, s.name("g-endings"), 0, flagSubscription), nil).body)
 	if len(pulled) == 0 {
 		t.Fatal("no message")

@@ -1,0 +1,87 @@
+package remoting
+
+import (
+	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
+)
+
+// languages contains the protocol's languages, indexed by their number in binary headers.
+var languages = []string{
+	"JAVA", "CPP", "DOTNET", "PYTHON", "DELPHI", "ERLANG", "RUBY", "OTHER", "HTTP", "GO", "PHP", "OMS", "RUST", "NODE_JS",
+}
+
+// binaryHeader returns the header in RocketMQ's binary form. It consists of the code (2 bytes),
+// language (1), version (2), opaque (4), flag (4), the length of the remark (4), the remark, the
+// length of all fields (4) and the fields. A field consists of the length of the name (2), the
+// name, the length of the value (4) and the value.
+func (c *Command) binaryHeader() []byte {
+	e := binary.BigEndian
+	h := e.AppendUint16(nil, uint16(c.Code))
+	h = append(h, byte(max(slices.Index(languages, c.Language), 0)))
+	h = e.AppendUint16(h, uint16(c.Version))
+	h = e.AppendUint32(h, uint32(c.Opaque))
+	h = e.AppendUint32(h, uint32(c.Flag))
+	h = append(e.AppendUint32(h, uint32(len(c.Remark))), c.Remark...)
+	var fields []byte
+	for _, name := range slices.Sorted(maps.Keys(c.Fields)) {
+		fields = append(e.AppendUint16(fields, uint16(len(name))), name...)
+		fields = append(e.AppendUint32(fields, uint32(len(c.Fields[name]))), c.Fields[name]...)
+	}
+	return append(e.AppendUint32(h, uint32(len(fields))), fields...)
+}
+
+var errHeaderEnds = errors.New("it ends too early")
+
+// readBinaryHeader parses a header that binaryHeader has encoded.
+func (c *Command) readBinaryHeader(raw []byte) error {
+	r := headerReader{rest: raw}
+	c.Binary = true
+	c.Code = int(int16(r.number(2)))
+	if language := r.number(1); language < len(languages) {
+		c.Language = languages[language]
+	}
+	c.Version = r.number(2)
+	c.Opaque = int32(r.number(4))
+	c.Flag = int(int32(r.number(4)))
+	c.Remark = r.text(4)
+	fields := headerReader{rest: []byte(r.text(4)), short: r.short}
+	for len(fields.rest) > 0 && !fields.short {
+		if c.Fields == nil {
+			c.Fields = map[string]string{}
+		}
+		name := fields.text(2)
+		c.Fields[name] = fields.text(4)
+	}
+	if fields.short {
+		return errHeaderEnds
+	}
+	return nil
+}
+
+// headerReader reads numbers and texts. short is set if data was missing.
+type headerReader struct {
+	rest  []byte
+	short bool
+}
+
+func (r *headerReader) number(size int) (n int) {
+	for _, b := range []byte(r.take(size)) {
+		n = n<<8 | int(b)
+	}
+	return n
+}
+
+// text reads a text with its length in front. The length has the given size in bytes.
+func (r *headerReader) text(size int) string { return r.take(r.number(size)) }
+
+func (r *headerReader) take(n int) string {
+	if n < 0 || n > len(r.rest) { // a 32-bit int may overflow
+		r.short, r.rest = true, nil
+		return ""
+	}
+	part := r.rest[:n]
+	r.rest = r.rest[n:]
+	return string(part)
+}

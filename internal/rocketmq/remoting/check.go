@@ -1,0 +1,26 @@
+package remoting
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+)
+
+// CheckSQL asks each of the brokers whether it accepts an SQL92 expression as a selector. It
+// returns an [AnswerError] if a broker considers the expression invalid or does not support SQL92
+// selectors.
+func (c *Cluster) CheckSQL(ctx context.Context, brokers []Broker, group, topic, expression string) error {
+	body, err := json.Marshal(map[string]any{
+		"clientId": "bluegreen", "group": group,
+		"subscriptionData": Subscription{Topic: topic, Text: expression, Kind: "SQL92", Tags: []string{}, Codes: []int32{}},
+	})
+	if err != nil {
+		return err
+	}
+	for _, b := range brokers {
+		if _, err := c.client.Call(ctx, b.Addr, ReqCheckClientConfig, nil, body); err != nil {
+			return fmt.Errorf("SQL selector of topic %s on broker %s: %w", topic, b.Name, err)
+		}
+	}
+	return nil
+}

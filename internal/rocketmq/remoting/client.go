@@ -1,0 +1,207 @@
+package remoting
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+// DefaultTimeout is the default timeout of a request, including the time to connect.
+const DefaultTimeout = 3 * time.Second
+
+// ErrClosed is returned by requests after the client was closed.
+var ErrClosed = errors.New("the RocketMQ client is closed")
+
+// AnswerError is an answer with an error code.
+type AnswerError struct {
+	Addr    string // address of the server
+	Request int    // code of the request
+	Code    int    // code of the answer
+	Remark  string // text of the answer
+}
+
+// Error implements error.
+func (e *AnswerError) Error() string {
+	return fmt.Sprintf("%s at %s: answer %d: %s", RequestName(e.Request), e.Addr, e.Code, e.Remark)
+}
+
+// HasCode reports whether err is an answer with the given code.
+func HasCode(err error, code int) bool {
+	answer, ok := errors.AsType[*AnswerError](err)
+	return ok && answer.Code == code
+}
+
+// Options configures a [Client].
+type Options struct {
+	// Credentials sign each request. Without an access key, requests are not signed.
+	Credentials Credentials
+	// Timeout is the timeout of a request; zero: [DefaultTimeout].
+	Timeout time.Duration
+	// Asked is called for each request of a server, such as the notification that the members of a
+	// group have changed. The client sends no answer. Lost is called when a connection ended for
+	// another reason than Close. Both may be nil. The goroutine that reads the connection calls
+	// them, so they must return at once.
+	Asked func(addr string, request *Command)
+	Lost  func(addr string)
+}
+
+// Client keeps one connection to each address. It opens connections on demand, and again after they
+// were lost. Its methods may be called concurrently.
+type Client struct {
+	options Options
+	readers sync.WaitGroup
+
+	mu     sync.Mutex
+	closed bool
+	links  map[string]*link
+}
+
+// link is the connection to one address, or the attempt to open it.
+type link struct {
+	dialing chan struct{} // capacity 1; locked while a goroutine connects
+	conn    *conn         // guarded by Client.mu; nil: not connected
+}
+
+// NewClient returns a client. Call Close after use.
+func NewClient(options Options) *Client {
+	if options.Timeout <= 0 {
+		options.Timeout = DefaultTimeout
+	}
+	return &Client{options: options, links: map[string]*link{}}
+}
+
+// Close closes all connections. Pending requests fail with [ErrClosed].
+func (c *Client) Close() {
+	c.mu.Lock()
+	c.closed = true
+	for _, l := range c.links {
+		if l.conn != nil {
+			l.conn.end(ErrClosed)
+		}
+	}
+	c.mu.Unlock()
+	c.readers.Wait()
+}
+
+// Call sends a request and returns its answer. If the answer's code is not [CodeSuccess], it
+// returns an [AnswerError]. If the connection turns out to be lost, Call sends the request once
+// more on a new connection, so requests must be idempotent. Call does not change fields.
+func (c *Client) Call(ctx context.Context, addr string, code int, fields map[string]string, body []byte) (*Command, error) {
+	answer, err := c.ask(ctx, c.options.Timeout, addr, code, fields, body)
+	if err != nil {
+		return nil, err
+	}
+	if answer.Code != CodeSuccess {
+		return nil, &AnswerError{Addr: addr, Request: code, Code: answer.Code, Remark: answer.Remark}
+	}
+	return answer, nil
+}
+
+// ask does the same as Call, but with its own timeout, and it returns answers with any code.
+func (c *Client) ask(ctx context.Context, limit time.Duration, addr string, code int, fields map[string]string, body []byte) (*Command, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	request := &Command{Code: code, Language: Language, Version: Version, Fields: maps.Clone(fields), Body: body}
+	if request.Fields == nil {
+		request.Fields = map[string]string{}
+	}
+	c.options.Credentials.sign(request)
+	answer, err := c.exchange(ctx, addr, request)
+	if err != nil {
+		return nil, fmt.Errorf("%s at %s: %w", RequestName(code), addr, err)
+	}
+	return answer, nil
+}
+
+func (c *Client) exchange(ctx context.Context, addr string, request *Command) (*Command, error) {
+	for again := false; ; again = true {
+		to, err := c.connect(ctx, addr)
+		if err != nil {
+			return nil, err
+		}
+		answer, err := to.call(ctx, request)
+		if errors.Is(err, errBroken) {
+			if !again {
+				continue
+			}
+			err = fmt.Errorf("%w (so do brokers with tlsServerMode=enforcing: RocketMQ's client for Go has no TLS)", err)
+		}
+		return answer, err
+	}
+}
+
+// connect returns the connection to an address and opens it if necessary.
+func (c *Client) connect(ctx context.Context, addr string) (*conn, error) {
+	l, err := c.link(addr)
+	if err != nil {
+		return nil, err
+	}
+	select {
+	case l.dialing <- struct{}{}:
+		defer func() { <-l.dialing }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	c.mu.Lock()
+	to := l.conn
+	c.mu.Unlock()
+	if to != nil && to.alive() {
+		return to, nil
+	}
+	if to, err = dial(ctx, addr); err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		to.end(ErrClosed)
+		return nil, ErrClosed
+	}
+	l.conn = to
+	c.readers.Go(func() { c.read(addr, to) })
+	return to, nil
+}
+
+// read reads from a connection until it ends.
+func (c *Client) read(addr string, from *conn) {
+	from.read(func(request *Command) {
+		if c.options.Asked != nil {
+			c.options.Asked(addr, request)
+		}
+	})
+	if c.options.Lost != nil && !errors.Is(from.why(), ErrClosed) {
+		c.options.Lost(addr)
+	}
+}
+
+func (c *Client) link(addr string) (*link, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return nil, ErrClosed
+	}
+	l := c.links[addr]
+	if l == nil {
+		l = &link{dialing: make(chan struct{}, 1)}
+		c.links[addr] = l
+	}
+	return l, nil
+}
+
+// Addrs returns the addresses with an open connection, sorted.
+func (c *Client) Addrs() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var all []string
+	for addr, l := range c.links {
+		if l.conn != nil && l.conn.alive() {
+			all = append(all, addr)
+		}
+	}
+	slices.Sort(all)
+	return all
+}

@@ -1,0 +1,133 @@
+package remoting
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+)
+
+// Flags of a command.
+const (
+	FlagResponse = 1 << 0
+	FlagOneWay   = 1 << 1
+)
+
+const (
+	// maxFrame is the maximum size of a frame, as on the broker.
+	maxFrame = 16 << 20
+	// headerBits is the number of bits of the length in the header's length word. The other bits
+	// contain the serialisation of the header.
+	headerBits = 24
+	// The serialisations of a header: JSON, and RocketMQ's binary form.
+	serialJSON   = 0
+	serialBinary = 1
+)
+
+// Language and version of this implementation. Clients need a version in the answer to a heartbeat.
+const (
+	Language = "GO"
+	Version  = 317
+)
+
+// ErrFrame is wrapped by errors about invalid frames.
+var ErrFrame = errors.New("malformed frame")
+
+// Command is a request or an answer.
+type Command struct {
+	Code     int    `json:"code"`
+	Language string `json:"language"`
+	Version  int    `json:"version"`
+	// Opaque is the number that connects an answer with its request.
+	Opaque int32  `json:"opaque"`
+	Flag   int    `json:"flag"`
+	Remark string `json:"remark,omitempty"`
+	// Fields contains the parameters. On the wire all values are strings, including numbers;
+	// clients refuse other types.
+	Fields map[string]string `json:"extFields,omitempty"`
+	Body   []byte            `json:"-"`
+	// Binary selects the binary form of the header. Brokers with ROCKETMQ_SERIALIZE_TYPE=ROCKETMQ
+	// in their environment use it, but also accept JSON.
+	Binary bool `json:"-"`
+}
+
+// IsResponse reports whether the command is an answer.
+func (c *Command) IsResponse() bool { return c.Flag&FlagResponse != 0 }
+
+// IsOneWay reports whether the command is a request that expects no answer.
+func (c *Command) IsOneWay() bool { return c.Flag&FlagOneWay != 0 }
+
+// Number returns the value of a numeric field, or zero if it is missing or invalid.
+func (c *Command) Number(field string) int64 {
+	n, _ := strconv.ParseInt(c.Fields[field], 10, 64)
+	return n
+}
+
+// SetNumber sets a numeric field.
+func (c *Command) SetNumber(field string, n int64) { c.Fields[field] = strconv.FormatInt(n, 10) }
+
+// Encode returns the encoded frame of a command, including its length.
+func (c *Command) Encode() ([]byte, error) {
+	header, err := json.Marshal(c)
+	if err != nil {
+		return nil, fmt.Errorf("header of command %d: %w", c.Code, err)
+	}
+	serial := uint32(serialJSON)
+	if c.Binary {
+		header, serial = c.binaryHeader(), serialBinary
+	}
+	if len(header) >= 1<<headerBits {
+		return nil, fmt.Errorf("header of command %d: %d bytes are too many", c.Code, len(header))
+	}
+	frame := make([]byte, 0, 8+len(header)+len(c.Body))
+	frame = binary.BigEndian.AppendUint32(frame, uint32(4+len(header)+len(c.Body)))
+	frame = binary.BigEndian.AppendUint32(frame, serial<<headerBits|uint32(len(header)))
+	frame = append(frame, header...)
+	return append(frame, c.Body...), nil
+}
+
+// ReadCommand reads the next frame. It returns io.EOF only if the stream ends between two frames.
+func ReadCommand(r io.Reader) (*Command, error) {
+	var length [4]byte
+	if _, err := io.ReadFull(r, length[:]); err != nil {
+		return nil, err
+	}
+	n := binary.BigEndian.Uint32(length[:])
+	if n < 4 || n > maxFrame {
+		return nil, fmt.Errorf("%w: length %d", ErrFrame, n)
+	}
+	frame := make([]byte, n)
+	if _, err := io.ReadFull(r, frame); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrFrame, err)
+	}
+	return Decode(frame)
+}
+
+// Decode parses a frame without its length. The command's body refers to the memory of frame.
+func Decode(frame []byte) (*Command, error) {
+	if len(frame) < 4 {
+		return nil, fmt.Errorf("%w: %d bytes", ErrFrame, len(frame))
+	}
+	word := binary.BigEndian.Uint32(frame)
+	serial, n := word>>headerBits, int(word&(1<<headerBits-1))
+	if n > len(frame)-4 {
+		return nil, fmt.Errorf("%w: a header of %d bytes in %d", ErrFrame, n, len(frame)-4)
+	}
+	c := &Command{}
+	var err error
+	switch serial {
+	case serialJSON:
+		err = json.Unmarshal(frame[4:4+n], c)
+	case serialBinary:
+		err = c.readBinaryHeader(frame[4 : 4+n])
+	default:
+		err = fmt.Errorf("serialised as %d, want JSON (%d) or binary (%d)", serial, serialJSON, serialBinary)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: header: %w", ErrFrame, err)
+	}
+	c.Body = frame[4+n:]
+	return c, nil
+}

@@ -1,0 +1,227 @@
+package remoting
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Members returns the client IDs of a group's members on the brokers, sorted and without
+// duplicates. It returns none if the group does not exist.
+func (c *Cluster) Members(ctx context.Context, brokers []Broker, group string) ([]string, error) {
+	seen := map[string]bool{}
+	for _, b := range brokers {
+		ids, err := c.MembersAt(ctx, b, group)
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range ids {
+			seen[id] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(seen)), nil
+}
+
+// saysNobody reports whether an answer means that a group has no members. The protocol has no code
+// for this. Brokers answer with a text. Proxies (5.3.3) answer with a null pointer exception, whose
+// text is empty up to Java 14.
+func saysNobody(err error, proxy bool) bool {
+	answer, ok := errors.AsType[*AnswerError](err)
+	switch {
+	case !ok || answer.Code != CodeSystemError:
+		return false
+	case proxy:
+		return answer.Remark == "" || strings.Contains(answer.Remark, "ConsumerGroupInfo.getAllClientId()")
+	}
+	return strings.Contains(answer.Remark, "no consumer for this group")
+}
+
+// MembersAt returns the client IDs of a group's members on one broker.
+func (c *Cluster) MembersAt(ctx context.Context, b Broker, group string) ([]string, error) {
+	answer, err := c.client.Call(ctx, b.Addr, ReqGetConsumerList, map[string]string{"consumerGroup": group}, nil)
+	if saysNobody(err, c.proxies) {
+		return nil, nil
+	}
+	var body struct {
+		IDs []string `json:"consumerIdList"`
+	}
+	if err == nil {
+		err = json.Unmarshal(answer.Body, &body)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("members of group %s on %s: %w", group, b.Name, err)
+	}
+	return body.IDs, nil
+}
+
+// MissingGroup returns the brokers that do not have the group.
+func (c *Cluster) MissingGroup(ctx context.Context, brokers []Broker, group string) (missing []Broker, err error) {
+	for _, b := range brokers {
+		groups, err := c.groupsAt(ctx, b)
+		if err != nil {
+			return nil, fmt.Errorf("group %s on %s: %w", group, b.Name, err)
+		}
+		if _, ok := groups[group]; !ok {
+			missing = append(missing, b)
+		}
+	}
+	return missing, nil
+}
+
+// GroupNames returns the names of all groups of a broker.
+func (c *Cluster) GroupNames(ctx context.Context, b Broker) (map[string]bool, error) {
+	groups, err := c.groupsAt(ctx, b)
+	if err != nil {
+		return nil, fmt.Errorf("groups of broker %s: %w", b.Name, err)
+	}
+	names := make(map[string]bool, len(groups))
+	for name := range groups {
+		names[name] = true
+	}
+	return names, nil
+}
+
+// groupsAt returns the settings of all groups of a broker. Brokers before version 5.0 have no
+// request for a single group.
+func (c *Cluster) groupsAt(ctx context.Context, b Broker) (map[string]json.RawMessage, error) {
+	answer, err := c.client.Call(ctx, b.Addr, ReqGetAllGroups, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	var body struct {
+		Groups map[string]json.RawMessage `json:"subscriptionGroupTable"`
+	}
+	if err := json.Unmarshal(standardJSON(answer.Body), &body); err != nil {
+		return nil, err
+	}
+	return body.Groups, nil
+}
+
+// EnsureGroup creates a group on each of the brokers that does not have it. It copies the settings
+// of the group like on that broker, or uses default settings if that group does not exist.
+func (c *Cluster) EnsureGroup(ctx context.Context, brokers []Broker, group, like string) error {
+	for _, b := range brokers {
+		if err := c.ensureGroupAt(ctx, b, group, like); err != nil {
+			return fmt.Errorf("create group %s on %s: %w", group, b.Name, err)
+		}
+	}
+	return nil
+}
+
+func (c *Cluster) ensureGroupAt(ctx context.Context, b Broker, group, like string) error {
+	groups, err := c.groupsAt(ctx, b)
+	if err != nil {
+		return err
+	}
+	if _, ok := groups[group]; ok {
+		return nil
+	}
+	settings := map[string]any{
+		"consumeEnable": true, "consumeFromMinEnable": true, "consumeBroadcastEnable": true, "retryQueueNums": 1,
+		"retryMaxTimes": 16, "brokerId": 0, "whichBrokerWhenConsumeSlowly": 1, "notifyConsumerIdsChangedEnable": true,
+	}
+	if model, ok := groups[like]; ok {
+		clear(settings)
+		if err := json.Unmarshal(model, &settings); err != nil {
+			return fmt.Errorf("settings of group %s: %w", like, err)
+		}
+	}
+	settings["groupName"] = group
+	if attributes, ok := settings["attributes"].(map[string]any); ok {
+		added := map[string]any{}
+		for name, value := range attributes {
+			added["+"+name] = value // brokers return the names without the sign, but need it to create them
+		}
+		settings["attributes"] = added
+	}
+	body, err := json.Marshal(settings)
+	if err != nil {
+		return err
+	}
+	_, err = c.client.Call(ctx, b.Addr, ReqUpdateGroup, nil, body)
+	return err
+}
+
+// DeleteGroup deletes a group and its offsets. It is not an error if a broker does not have the
+// group.
+func (c *Cluster) DeleteGroup(ctx context.Context, brokers []Broker, group string) error {
+	for _, b := range brokers {
+		_, err := c.client.Call(ctx, b.Addr, ReqDeleteGroup, map[string]string{"groupName": group, "cleanOffset": "true"}, nil)
+		if err != nil {
+			return fmt.Errorf("delete group %s on %s: %w", group, b.Name, err)
+		}
+	}
+	return nil
+}
+
+// DeleteTopic deletes a topic on brokers and name servers. It is not an error if it does not exist.
+func (c *Cluster) DeleteTopic(ctx context.Context, brokers []Broker, topic string) error {
+	fields := map[string]string{"topic": topic}
+	for _, b := range brokers {
+		if _, err := c.client.Call(ctx, b.Addr, ReqDeleteTopicBroker, fields, nil); err != nil {
+			return fmt.Errorf("delete topic %s on %s: %w", topic, b.Name, err)
+		}
+	}
+	if c.proxies {
+		return nil
+	}
+	for _, addr := range c.names {
+		if _, err := c.client.Call(ctx, addr, ReqDeleteTopicName, fields, nil); err != nil {
+			return fmt.Errorf("delete topic %s on name server %s: %w", topic, addr, err)
+		}
+	}
+	return nil
+}
+
+// Setting returns the value of a broker's setting, or "" if the setting does not exist.
+func (c *Cluster) Setting(ctx context.Context, b Broker, name string) (string, error) {
+	answer, err := c.client.Call(ctx, b.Addr, ReqGetBrokerConfig, nil, nil)
+	if err != nil {
+		return "", fmt.Errorf("setting %s of broker %s: %w", name, b.Name, err)
+	}
+	return setting(string(answer.Body), name), nil
+}
+
+// EnsureTopic creates a topic on each of the brokers that does not have it.
+func (c *Cluster) EnsureTopic(ctx context.Context, brokers []Broker, topic string, queues int) error {
+	route, err := c.Route(ctx, topic)
+	if err != nil && !errors.Is(err, ErrNoTopic) {
+		return err
+	}
+	for _, b := range brokers {
+		if route.queuesAt(b.Name) > 0 {
+			continue
+		}
+		if err := c.setTopicAt(ctx, b, topic, queues); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// setTopicAt creates a topic on a broker, or changes its number of queues.
+func (c *Cluster) setTopicAt(ctx context.Context, b Broker, topic string, queues int) error {
+	_, err := c.client.Call(ctx, b.Addr, ReqUpdateTopic, map[string]string{
+		"topic": topic, "defaultTopic": "TBW102", "readQueueNums": strconv.Itoa(queues), "writeQueueNums": strconv.Itoa(queues),
+		"perm": "6", "topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false",
+	}, nil)
+	if err != nil {
+		return fmt.Errorf("create topic %s on %s: %w", topic, b.Name, err)
+	}
+	return nil
+}
+
+// setting returns the value from the line name=value.
+func setting(text, name string) string {
+	for line := range strings.Lines(text) {
+		if k, v, ok := strings.Cut(strings.TrimSpace(line), "="); ok && k == name {
+			return v
+		}
+	}
+	return ""
+}

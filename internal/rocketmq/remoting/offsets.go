@@ -1,0 +1,121 @@
+package remoting
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// QueryOffset returns the offset that a group has committed for a queue. ok is false if it has not
+// committed one.
+func (c *Cluster) QueryOffset(ctx context.Context, group string, q Queue) (offset int64, ok bool, err error) {
+	return c.queryOffset(ctx, group, q, map[string]string{"consumerGroup": group, "setZeroIfNotFound": "false"})
+}
+
+// StartOffset does the same as QueryOffset, with one exception for consumers that start: if the
+// group has not committed an offset and the first message of the queue still exists, the broker
+// returns 0.
+func (c *Cluster) StartOffset(ctx context.Context, group string, q Queue) (offset int64, ok bool, err error) {
+	return c.queryOffset(ctx, group, q, map[string]string{"consumerGroup": group})
+}
+
+func (c *Cluster) queryOffset(ctx context.Context, group string, q Queue, fields map[string]string) (offset int64, ok bool, err error) {
+	answer, err := c.ofQueue(ctx, q, ReqQueryConsumerOffset, fields)
+	if HasCode(err, CodeQueryNotFound) {
+		return 0, false, nil
+	}
+	if err != nil {
+		return 0, false, fmt.Errorf("offset of group %s: %w", group, err)
+	}
+	return answer.Number("offset"), true, nil
+}
+
+// CommitOffset commits the offset of the next message that a group will read from a queue, and
+// waits for the broker's confirmation. The error wraps [ErrNoGroup] if the broker does not have the
+// group.
+func (c *Cluster) CommitOffset(ctx context.Context, group string, q Queue, offset int64) error {
+	_, err := c.ofQueue(ctx, q, ReqUpdateConsumerOffset, map[string]string{"consumerGroup": group, "commitOffset": strconv.FormatInt(offset, 10)})
+	if HasCode(err, CodeGroupMissing) {
+		err = fmt.Errorf("%w: %w", ErrNoGroup, err)
+	}
+	if err != nil {
+		return fmt.Errorf("commit offset %d of group %s: %w", offset, group, err)
+	}
+	return nil
+}
+
+// MinOffset returns the offset of the first existing message of a queue. It returns 0 if the queue
+// does not exist.
+func (c *Cluster) MinOffset(ctx context.Context, q Queue) (int64, error) {
+	answer, err := c.ofQueue(ctx, q, ReqGetMinOffset, nil)
+	if err != nil {
+		return 0, err
+	}
+	return answer.Number("offset"), nil
+}
+
+// MaxOffset returns the offset after the last message of a queue. It returns 0 if the queue does
+// not exist.
+func (c *Cluster) MaxOffset(ctx context.Context, q Queue) (int64, error) {
+	answer, err := c.ofQueue(ctx, q, ReqGetMaxOffset, nil)
+	if err != nil {
+		return 0, err
+	}
+	return answer.Number("offset"), nil
+}
+
+// RetryPrefix is the prefix of the topics for retries. The first retry of a group creates its topic.
+const RetryPrefix = "%RETRY%"
+
+// Backlog returns the number of messages in the topics that a group has not confirmed.
+func (c *Cluster) Backlog(ctx context.Context, group string, topics ...string) (sum int64, err error) {
+	for _, topic := range topics {
+		route, err := c.Route(ctx, topic)
+		if errors.Is(err, ErrNoTopic) && strings.HasPrefix(topic, RetryPrefix) {
+			continue
+		}
+		if err != nil {
+			return 0, fmt.Errorf("backlog of group %s: %w", group, err)
+		}
+		for _, q := range route.Queues {
+			n, err := c.backlogOf(ctx, group, q)
+			if err != nil {
+				return 0, fmt.Errorf("backlog of group %s: %w", group, err)
+			}
+			sum += n
+		}
+	}
+	return sum, nil
+}
+
+// NextOffset returns the offset of the next message that a group will read from a queue. read is
+// false if the group has not committed an offset; next is then the first existing message.
+func (c *Cluster) NextOffset(ctx context.Context, group string, q Queue) (next int64, read bool, err error) {
+	next, read, err = c.QueryOffset(ctx, group, q)
+	if err == nil && !read {
+		next, err = c.MinOffset(ctx, q)
+	}
+	return next, read, err
+}
+
+func (c *Cluster) backlogOf(ctx context.Context, group string, q Queue) (int64, error) {
+	done, _, err := c.NextOffset(ctx, group, q)
+	if err != nil {
+		return 0, err
+	}
+	end, err := c.MaxOffset(ctx, q)
+	return max(0, end-done), err
+}
+
+// SearchOffset returns the offset of the first message of a queue that was stored at the given time
+// or later.
+func (c *Cluster) SearchOffset(ctx context.Context, q Queue, at time.Time) (int64, error) {
+	answer, err := c.ofQueue(ctx, q, ReqSearchOffset, map[string]string{"timestamp": strconv.FormatInt(at.UnixMilli(), 10)})
+	if err != nil {
+		return 0, err
+	}
+	return answer.Number("offset"), nil
+}

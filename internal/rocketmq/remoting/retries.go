@@ -1,0 +1,92 @@
+package remoting
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// MaxGroupName is the maximum length of a consumer group's name. It follows from the limit of 127
+// characters for topics, which also applies to the group's retry topic. Brokers accept a group with
+// a longer name, but then lose messages whose handler fails.
+const MaxGroupName = 127 - len(RetryPrefix)
+
+// ErrGroupName means that brokers do not accept the name of a consumer group.
+var ErrGroupName = errors.New("invalid name of a consumer group")
+
+// CheckGroupName returns an error that wraps [ErrGroupName] if the name is too long.
+func CheckGroupName(group string) error {
+	if len(group) > MaxGroupName {
+		return fmt.Errorf("%w: %q has %d characters, RocketMQ allows %d; choose a shorter base group or lane", ErrGroupName, group, len(group), MaxGroupName)
+	}
+	return nil
+}
+
+// IsForbidden reports whether a broker refused a request because the client lacks the permission.
+// Managed brokers and brokers with access control do this.
+func IsForbidden(err error) bool {
+	answer, ok := errors.AsType[*AnswerError](err)
+	return ok && (answer.Code == CodeNoPermission || answer.Code == CodeNotSupported || strings.Contains(answer.Remark, "AclException"))
+}
+
+// ErrRetriesUnread means that the retry topic of a group has fewer queues than the broker uses for
+// retries, and that the missing queues could not be added.
+var ErrRetriesUnread = errors.New("some retries would never be read")
+
+// RetryTopic returns the topic for the retries of a group.
+func RetryTopic(group string) string { return RetryPrefix + group }
+
+// ProxyRetryTopics returns the topics for the retries of a group that uses the gRPC protocol, for
+// messages of one topic. The second one is used if the broker's setting enableRetryTopicV2 is on.
+func ProxyRetryTopics(group, topic string) []string {
+	return []string{RetryTopic(group) + "_" + topic, RetryTopic(group) + "+" + topic}
+}
+
+// EnsureRetryTopic ensures on each broker that the group's retry topic exists and has at least as
+// many queues as the group's retryQueueNums. A broker distributes retries over that number of
+// queues even if the topic has fewer, and it never adds queues to an existing topic. Consumers
+// would not read the retries in the missing queues. If queues remain missing, the error wraps
+// [ErrRetriesUnread].
+func (c *Cluster) EnsureRetryTopic(ctx context.Context, brokers []Broker, group string) error {
+	topic := RetryTopic(group)
+	route, err := c.Route(ctx, topic)
+	if err != nil && !errors.Is(err, ErrNoTopic) {
+		return err
+	}
+	var failed []error
+	for _, b := range brokers {
+		queues, err := c.retryQueues(ctx, b, group)
+		has := route.queuesAt(b.Name)
+		if err != nil && has == 0 {
+			failed = append(failed, fmt.Errorf("retry topic of group %s on %s: %w", group, b.Name, err))
+		}
+		if err != nil || has >= queues {
+			continue
+		}
+		err = c.setTopicAt(ctx, b, topic, queues)
+		if err != nil && has > 0 {
+			err = fmt.Errorf("%w: topic %s has %d of %d queues on broker %s; widen it there (mqadmin updateTopic -r %d -w %d): %w",
+				ErrRetriesUnread, topic, has, queues, b.Name, queues, queues, err)
+		}
+		if err != nil {
+			failed = append(failed, err)
+		}
+	}
+	return errors.Join(failed...)
+}
+
+// retryQueues returns the number of queues over which a broker distributes the retries of a group.
+// It returns 1 for a group that the broker will create later.
+func (c *Cluster) retryQueues(ctx context.Context, b Broker, group string) (int, error) {
+	groups, err := c.groupsAt(ctx, b)
+	if err != nil || groups[group] == nil {
+		return 1, err
+	}
+	settings := struct {
+		Queues int `json:"retryQueueNums"`
+	}{1}
+	err = json.Unmarshal(groups[group], &settings)
+	return max(settings.Queues, 1), err
+}

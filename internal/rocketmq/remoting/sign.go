@@ -1,0 +1,41 @@
+package remoting
+
+import (
+	"crypto/hmac"
+	"crypto/sha1" //nolint:gosec // brokers compare HMAC-SHA1
+	"encoding/base64"
+	"maps"
+	"slices"
+)
+
+// Credentials identify an account on a broker with access control.
+type Credentials struct {
+	AccessKey, SecretKey string
+	SecurityToken        string // for temporary accounts
+}
+
+// Header fields of a signed request.
+const (
+	fieldAccessKey     = "AccessKey"
+	fieldSecurityToken = "SecurityToken"
+	fieldSignature     = "Signature"
+)
+
+// sign adds the account and the signature to a request. The signature covers the values of all
+// fields, sorted by name, and the body.
+func (k Credentials) sign(c *Command) {
+	if k.AccessKey == "" {
+		return
+	}
+	delete(c.Fields, fieldSignature)
+	c.Fields[fieldAccessKey] = k.AccessKey
+	if k.SecurityToken != "" {
+		c.Fields[fieldSecurityToken] = k.SecurityToken
+	}
+	mac := hmac.New(sha1.New, []byte(k.SecretKey))
+	for _, name := range slices.Sorted(maps.Keys(c.Fields)) {
+		mac.Write([]byte(c.Fields[name]))
+	}
+	mac.Write(c.Body)
+	c.Fields[fieldSignature] = base64.StdEncoding.EncodeToString(mac.Sum(nil))
+}
