@@ -2,63 +2,65 @@ package batch
 
 import "slices"
 
-// Rule says how the processes of a service are restarted.
+// Rule has the limits for the restart of a service's processes.
 type Rule struct {
 	Sizes Sizes `yaml:"sizes,omitempty" json:"sizes,omitempty"` // empty: [Doubling]
-	// Alive is how many processes of a service stay at any time.
+	// Alive is the number of processes of a service that must stay at any time.
 	Alive Size `yaml:"alive,omitempty" json:"alive"`
 }
 
-// Process is a process of the service in the colour that is there.
+// Process is a running process of the service and colour.
 type Process struct {
-	Boot string // its boot id
+	Boot string // boot id
 	New  bool   // has the new code
-	// Held says that it is not ready, or that it is not known to be: it does not follow
+	// Held means that the process is not ready, or that its state is unknown: it does not follow
 	// the rules, is not warm, or has work.
 	Held bool
 }
 
-// Service is what is known of a service in the colour.
+// Service is the current state of a service in the colour.
 type Service struct {
-	Processes []Process // in the order in which they are to be restarted
-	Want      int       // how many there must be at least
+	Processes []Process // in the order of their restart
+	Want      int       // the least number of processes
 }
 
-// Last is what was known when the batch before was handed out. The zero value stands
-// for no such batch, or one that is not known any more.
+// Last is the state of the service when the previous batch was returned. The zero value means
+// that there is no previous batch, or that it is unknown.
 type Last struct {
 	Batch []string `json:"batch"` // boot ids
-	Old   []string `json:"old"`   // those that had the old code, Batch included
-	New   int      `json:"new"`   // how many had the new code
+	Old   []string `json:"old"`   // processes with the old code, including Batch
+	New   int      `json:"new"`   // number of processes with the new code
 }
 
-// Kind says why a batch cannot be restarted yet.
+// Kind is the kind of a [Reason].
 type Kind int
 
-// The kinds.
+// Reasons why the next batch must wait.
 const (
 	Unready  Kind = iota // a process is not ready
-	There                // one of the batch before has not been restarted yet
-	CameBack             // one came back with the old code
-	Away                 // fewer processes are there than must be, or than were when the batch before was handed out
-	Few                  // fewer would stay than must: nothing changes that by itself
+	There                // a process of the previous batch has not been restarted yet
+	CameBack             // a process came back with the old code
+	Away                 // there are fewer processes than required, or than before the previous batch
+	Few                  // too few processes would stay; this needs a change by the operator
 )
 
-// Reason is one reason why there is no batch yet.
+// Reason explains why the next batch must wait.
 type Reason struct {
 	Kind Kind
-	Boot string // of whom; "": of none of them
+	Boot string // of the process; "": the reason concerns the whole service
 }
 
-// Answer is what comes next. Neither a batch nor a reason: all have the new code.
+// Answer is the result of [Rule.Next]. If it has neither a batch nor a reason, all processes have
+// the new code.
 type Answer struct {
 	Batch []string // boot ids
-	Why   []Reason // why there is none yet
-	// Last is to be handed back with the next question, once the batch is restarted.
+	Why   []Reason // why the next batch must wait
+	// Last is the argument for the next call, after the batch was restarted.
 	Last Last
 }
 
-// size is how many may be restarted together when so many of all have the new code.
+// size returns the size of the next batch. done is the number of processes with the new code, all
+// that of the service.
 func (r Rule) size(done, all int) int {
 	sizes := r.Sizes
 	if len(sizes) == 0 {
@@ -67,8 +69,8 @@ func (r Rule) size(done, all int) int {
 	return min(sizes.next(done, all), all-r.Alive.Of(all))
 }
 
-// Count is how many batches a service of so many processes takes; 0: none of them can be
-// restarted.
+// Count returns the number of batches that a service needs. all is its number of processes. The
+// result is 0 if no process can be restarted.
 func (r Rule) Count(all int) (batches int) {
 	for done := 0; done < all; batches++ {
 		n := r.size(done, all)
@@ -80,8 +82,8 @@ func (r Rule) Count(all int) (batches int) {
 	return batches
 }
 
-// Next says which processes are restarted next. Everybody has to be there and ready
-// before, so of those that are there when it answers, no more than the batch leaves.
+// Next returns the processes to restart next. It returns a batch only if all required processes
+// are running and ready. So only the processes of this batch are unavailable at the same time.
 func (r Rule) Next(s Service, last Last) Answer {
 	a := Answer{Last: Last{Old: []string{}}}
 	why := func(k Kind, boot string) { a.Why = append(a.Why, Reason{k, boot}) }

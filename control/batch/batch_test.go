@@ -14,7 +14,7 @@ func TestSizes(t *testing.T) {
 	for _, c := range []struct {
 		text string
 		all  int
-		want []int // sizes of the batches until all are done
+		want []int // sizes of the batches until all processes are restarted
 	}{
 		{"doubling", 20, []int{1, 2, 4, 8, 5}},
 		{"1,5", 12, []int{1, 5, 5, 1}},

@@ -1,9 +1,9 @@
-// Package batch says which processes of a service are restarted next when new code
-// comes to a colour that is drained: a few at first, then more, and never so many that
-// too few are left.
+// Package batch selects the processes of a service that are restarted next when a drained colour
+// gets new code. The first batches are small and the later ones larger, and enough processes
+// always stay.
 //
-// It is pure: [Rule.Next] is a function of what the processes are now. Nothing is kept
-// between two calls but what the caller may hand back as [Last], so that whoever goes
-// on after another one has died needs nothing of him. store.NextBatch asks it with what
-// processes report.
+// The package is pure: the result of [Rule.Next] depends only on the current processes and on the
+// [Last] of the previous batch. The caller may omit [Last]. So another controller can continue
+// after the first one has failed. store.NextBatch calls [Rule.Next] with the processes that
+// report.
 package batch

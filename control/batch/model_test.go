@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// TestModel visits everything that can become of a few processes that a hook restarts
-// batch by batch, while some fail, come back with the old code or are added, and the
-// hook dies and begins anew. Too few are never left, no process is restarted twice,
-// and it ends: with the new code on all, or with a reason that is for a person.
+// TestModel visits all states of a few processes that a hook restarts in batches. Processes may
+// fail, come back with the old code or be added, and the hook may fail and start again. In every
+// state enough processes stay, and no process is restarted twice. At the end all processes have
+// the new code, or there is a reason that needs an operator.
 func TestModel(t *testing.T) {
 	rules := []struct {
 		Rule
@@ -23,7 +23,7 @@ func TestModel(t *testing.T) {
 	}
 	for _, r := range rules {
 		m := &model{t: t, rule: r.Rule, seen: map[string]bool{}, ends: map[string]int{}}
-		w := world{want: r.want, faults: r.faults}
+		w := modelState{want: r.want, faults: r.faults}
 		for i := range r.n {
 			w.there = append(w.there, process{boot: i, ready: true})
 		}
@@ -39,28 +39,28 @@ func TestModel(t *testing.T) {
 type process struct {
 	boot       int
 	new, ready bool
-	stopping   bool // was told to restart, and is there still
-	forgotten  bool // the hook that has told it has died since
+	stopping   bool // the hook has started its restart, but the process still runs
+	forgotten  bool // the hook that started the restart has failed since
 }
 
-// world is a value: each step makes another one.
-type world struct {
+// modelState is the state of the model. It is a value: each step returns another one.
+type modelState struct {
 	there         []process
-	away          int // restarted, or failed: they come back
+	away          int // restarted or failed processes, which come back
 	want, boots   int
-	faults        int // that are still to come
+	faults        int // faults that may still occur
 	last, pending Last
-	begun         int // of the pending batch
+	begun         int // processes of the pending batch whose restart has begun
 }
 
 type model struct {
 	t    *testing.T
 	rule Rule
-	seen map[string]bool // false while its successors are visited
+	seen map[string]bool // false while visit handles the successors of the state
 	ends map[string]int
 }
 
-func (m *model) visit(w world, way []string) {
+func (m *model) visit(w modelState, way []string) {
 	key := fmt.Sprintf("%+v", w)
 	if over, known := m.seen[key]; known {
 		if !over {
@@ -70,7 +70,7 @@ func (m *model) visit(w world, way []string) {
 	}
 	m.seen[key] = false
 	moved := false
-	step := func(name string, f func(*world)) {
+	step := func(name string, f func(*modelState)) {
 		next := w
 		next.there = slices.Clone(w.there)
 		f(&next)
@@ -80,14 +80,14 @@ func (m *model) visit(w world, way []string) {
 	}
 	m.hook(w, way, step)
 	if w.away > 0 {
-		step("comes back", func(w *world) { w.away--; w.start(true) })
+		step("comes back", func(w *modelState) { w.away--; w.start(true) })
 	}
 	for i, p := range w.there {
 		if !p.ready {
-			step("is ready", func(w *world) { w.there[i].ready = true })
+			step("is ready", func(w *modelState) { w.there[i].ready = true })
 		}
 		if p.stopping {
-			step("goes", func(w *world) { w.there = slices.Delete(w.there, i, i+1); w.away++ })
+			step("goes", func(w *modelState) { w.there = slices.Delete(w.there, i, i+1); w.away++ })
 		}
 	}
 	if !moved {
@@ -99,18 +99,18 @@ func (m *model) visit(w world, way []string) {
 	m.seen[key] = true
 }
 
-func (m *model) faults(w world, step func(string, func(*world))) {
-	fault := func(name string, f func(*world)) { step(name, func(w *world) { w.faults--; f(w) }) }
+func (m *model) faults(w modelState, step func(string, func(*modelState))) {
+	fault := func(name string, f func(*modelState)) { step(name, func(w *modelState) { w.faults--; f(w) }) }
 	for i := range w.there {
-		fault("fails", func(w *world) { w.there = slices.Delete(w.there, i, i+1); w.away++ })
+		fault("fails", func(w *modelState) { w.there = slices.Delete(w.there, i, i+1); w.away++ })
 	}
 	if w.away > 0 {
-		fault("comes back old", func(w *world) { w.away--; w.start(false) })
-		fault("stays away", func(w *world) { w.away-- })
+		fault("comes back old", func(w *modelState) { w.away--; w.start(false) })
+		fault("stays away", func(w *modelState) { w.away-- })
 	}
-	fault("is added", func(w *world) { w.start(true) })
-	fault("is added, old", func(w *world) { w.start(false) })
-	fault("the hook dies", func(w *world) {
+	fault("is added", func(w *modelState) { w.start(true) })
+	fault("is added, old", func(w *modelState) { w.start(false) })
+	fault("the hook dies", func(w *modelState) {
 		w.last, w.pending, w.begun = Last{}, Last{}, 0
 		for i := range w.there {
 			w.there[i].forgotten = w.there[i].stopping
@@ -118,9 +118,8 @@ func (m *model) faults(w world, step func(string, func(*world))) {
 	})
 }
 
-// rename gives those who are there the first numbers, so that worlds are equal that differ
-// in nothing but names.
-func (w *world) rename() {
+// rename numbers the processes from 0, so that two states are equal if they differ only in names.
+func (w *modelState) rename() {
 	names := map[string]string{}
 	for i := range w.there {
 		names[fmt.Sprint(w.there[i].boot)] = fmt.Sprint(i)
@@ -135,15 +134,15 @@ func (w *world) rename() {
 	}
 }
 
-func (w *world) start(fresh bool) {
+func (w *modelState) start(fresh bool) {
 	w.there = append(w.there, process{boot: w.boots, new: fresh})
 	w.boots++
 }
 
-// hook restarts what it was given, one by one, and asks for the next batch.
-func (m *model) hook(w world, way []string, step func(string, func(*world))) {
+// hook restarts the processes of its batch one by one, and then requests the next batch.
+func (m *model) hook(w modelState, way []string, step func(string, func(*modelState))) {
 	if w.begun < len(w.pending.Batch) {
-		step("restart", func(w *world) {
+		step("restart", func(w *modelState) {
 			boot := w.pending.Batch[w.begun]
 			if i := slices.IndexFunc(w.there, func(p process) bool { return fmt.Sprint(p.boot) == boot }); i >= 0 {
 				w.there[i].stopping = true
@@ -176,10 +175,10 @@ func (m *model) hook(w world, way []string, step func(string, func(*world))) {
 	if left, least := ready-len(a.Batch), m.rule.Alive.Of(len(w.there)); left < least {
 		m.t.Fatalf("%+v: %d are left, want %d, after %q", m.rule, left, least, way)
 	}
-	step(fmt.Sprint("batch ", a.Batch), func(w *world) { w.pending = a.Last })
+	step(fmt.Sprint("batch ", a.Batch), func(w *modelState) { w.pending = a.Last })
 }
 
-func (w *world) service() Service {
+func (w *modelState) service() Service {
 	s := Service{Want: w.want}
 	for _, p := range w.there {
 		s.Processes = append(s.Processes, Process{fmt.Sprint(p.boot), p.new, !p.ready})
@@ -187,8 +186,8 @@ func (w *world) service() Service {
 	return s
 }
 
-// end judges a world in which nothing happens any more by itself.
-func (m *model) end(w world, way []string) {
+// end checks a state in which no further step is possible.
+func (m *model) end(w modelState, way []string) {
 	a := m.rule.Next(w.service(), w.last)
 	if len(a.Why) == 0 {
 		if len(a.Last.Old) > 0 {

@@ -7,16 +7,18 @@ import (
 	"strings"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// Size is a number of processes, or a percentage of those of the service, which is
+// Size is a number of processes, or a percentage of the processes of a service. A percentage is
 // rounded down.
 type Size struct {
 	N       int
 	Percent bool
 }
 
-// Of is how many of all processes that is.
+// Of returns the size as a number of processes. all is the number of processes of the service.
 func (s Size) Of(all int) int {
 	if s.Percent {
 		return all * s.N / 100
@@ -24,7 +26,7 @@ func (s Size) Of(all int) int {
 	return s.N
 }
 
-// String is the size as it is written.
+// String returns the size in the form that UnmarshalText parses.
 func (s Size) String() string {
 	if s.Percent {
 		return strconv.Itoa(s.N) + "%"
@@ -32,16 +34,16 @@ func (s Size) String() string {
 	return strconv.Itoa(s.N)
 }
 
-// MarshalText writes the size.
+// MarshalText returns the same text as String.
 func (s Size) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// maxSize bounds a number of processes.
+// maxSize limits a number of processes.
 const maxSize = 100_000
 
-// UnmarshalText reads a size, as 3 or 25%.
+// UnmarshalText parses a size such as 3 or 25%.
 func (s *Size) UnmarshalText(text []byte) error {
-	number, percent := strings.CutSuffix(string(text), "%")
-	n, err := strconv.Atoi(number)
+	number, percent := strings.CutSuffix(strings.TrimSpace(string(text)), "%")
+	n, err := strconv.Atoi(strings.TrimSpace(number))
 	if err != nil || n < 0 || n > maxSize || percent && n > 100 {
 		return fmt.Errorf("%q is no number of processes (want such as 3 or 25%%)", text)
 	}
@@ -49,11 +51,10 @@ func (s *Size) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Sizes are how many processes are restarted together, one batch after the other. The
-// last one is that of all that follow.
+// Sizes has the sizes of the batches, in order. The last size applies to all further batches.
 type Sizes []Size
 
-// Doubling is the row of sizes that is used where none is named.
+// Doubling returns the default sizes: each batch has twice the size of the previous one.
 func Doubling() Sizes {
 	var all Sizes
 	for n := 1; n <= maxSize; n *= 2 {
@@ -64,23 +65,26 @@ func Doubling() Sizes {
 
 const doubling = "doubling"
 
-// ParseSizes reads a row of sizes: doubling, or such as 1,5,25%.
+// ParseSizes parses the word doubling, or a list of sizes such as 1,5,25%.
 func ParseSizes(text string) (Sizes, error) {
-	if text == doubling {
+	if strings.EqualFold(strings.TrimSpace(text), doubling) {
 		return Doubling(), nil
 	}
 	var all Sizes
-	for part := range strings.SplitSeq(text, ",") {
+	for _, part := range value.List(text) {
 		var s Size
-		if err := s.UnmarshalText([]byte(strings.TrimSpace(part))); err != nil {
-			return nil, fmt.Errorf("sizes: %w, or %s", err, doubling)
+		if err := s.UnmarshalText([]byte(part)); err != nil {
+			return nil, fmt.Errorf("sizes: %w, or %s%s", err, doubling, value.Meant(part, doubling))
 		}
 		all = append(all, s)
+	}
+	if len(all) == 0 {
+		return nil, fmt.Errorf("sizes: %q names none (want such as 1,5,25%%, or %s)", text, doubling)
 	}
 	return all, all.Validate()
 }
 
-// UnmarshalYAML implements [yaml.Unmarshaler]: a list, or what [ParseSizes] reads.
+// UnmarshalYAML implements [yaml.Unmarshaler]. It accepts a list, or a text for [ParseSizes].
 func (s *Sizes) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind != yaml.ScalarNode {
 		return n.Decode((*[]Size)(s))
@@ -92,7 +96,7 @@ func (s *Sizes) UnmarshalYAML(n *yaml.Node) error {
 
 var errNoSize = errors.New("sizes: a batch of none would never end")
 
-// Validate reports a batch of no processes.
+// Validate returns an error if a batch has no processes.
 func (s Sizes) Validate() error {
 	for _, size := range s {
 		if size.N <= 0 {
@@ -102,8 +106,9 @@ func (s Sizes) Validate() error {
 	return nil
 }
 
-// next is how large the batch is after so many of all processes: up to where the row
-// has a border. So it does not matter who has restarted those.
+// next returns the size of the next batch. done is the number of processes that have been
+// restarted, all that of the service. The batch ends where a batch of the list ends, so the
+// result does not depend on how the earlier processes were restarted.
 func (s Sizes) next(done, all int) int {
 	border := 0
 	for i := 0; ; i++ {

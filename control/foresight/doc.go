@@ -1,7 +1,7 @@
-// Package foresight says what a plan will do before it does it.
+// Package foresight previews the effects of a plan before it is applied.
 //
-// [Documents] are the rules that a release publishes, made by the functions that
-// publish them. [Look] says how long it takes at least and what may go wrong.
-// [Simulate] sends requests through the documents, with the functions that
-// processes decide by. Nothing here does any I/O.
+// [Documents] returns the rules that a release publishes. It uses the same functions as the release
+// itself. [Look] returns the minimum duration and the risks. [Simulate] sends requests through the
+// documents, with the functions that processes use to decide. The package accesses neither files
+// nor the network.
 package foresight

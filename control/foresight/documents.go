@@ -14,14 +14,14 @@ type Document struct {
 	At      int
 	Step    plan.Step
 	Channel *sdk.Channel
-	// Silent says that it is published only once nothing is under way on the colour
-	// that it takes out.
+	// Silent means that the document takes a colour out. It is published only after the colour has
+	// no requests in flight.
 	Silent bool
 }
 
-// Documents returns what the release publishes, in order, beside the repetitions
-// that make processes report. The channel is that of before the release, idle. The
-// error is that of the rule which forbids a step.
+// Documents returns the documents that a release publishes, in order. It omits publishes that
+// repeat a document only to make processes report. ch is the channel before the release and is
+// treated as idle. If a rule forbids a step, Documents returns the error of that rule.
 func Documents(ch *sdk.Channel, p *plan.Plan) ([]Document, error) {
 	d := &documents{cur: ch.Clone()}
 	d.cur.State, d.cur.Share, d.cur.Stage = sdk.Idle, sdk.Both(1), sdk.Both(sdk.Full)
@@ -41,8 +41,8 @@ type documents struct {
 	step plan.Step
 }
 
-// publish takes a document on if it may follow the one before, everybody having
-// converged in between.
+// publish appends the next document if it may follow the previous one. It assumes that all
+// processes have converged in between.
 func (d *documents) publish(next *sdk.Channel, err error) error {
 	if err != nil {
 		return err
@@ -87,7 +87,7 @@ func (d *documents) add(p *plan.Plan) error {
 		}
 		return d.publish(store.Deactivate(d.cur))
 	}
-	return nil // deployments and people publish nothing
+	return nil // deployments and operators publish nothing
 }
 
 func (d *documents) leave(color sdk.Color) error {

@@ -1,13 +1,19 @@
 package foresight
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"math"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
@@ -38,7 +44,7 @@ func channel(key string) *sdk.Channel {
 	return ch
 }
 
-// The documents are those that a release publishes, and each may follow the one before.
+// Documents returns the documents that a release publishes. Each may follow the previous one.
 func TestDocuments(t *testing.T) {
 	docs, err := Documents(channel(""), parse(t, shop))
 	if err != nil {
@@ -83,12 +89,30 @@ func TestLook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// activate 4s, hold 30s, twice close 14s and warm 10s, holds of 2m and 10s
-	if want := 4*time.Second + 30*time.Second + 2*24*time.Second + 2*time.Minute + 10*time.Second; f.AtLeast != want {
+	// hold 30 s, twice close 4 s and warm 10 s, holds of 2 m and 10 s
+	if want := 30*time.Second + 2*14*time.Second + 2*time.Minute + 10*time.Second; f.AtLeast != want {
 		t.Errorf("at least %s, want %s", f.AtLeast, want)
 	}
-	if f.FirstOut != 48*time.Second || f.People != 1 || f.Documents != 17 {
+	if f.FirstOut != 34*time.Second || f.People != 1 || f.Documents != 17 {
 		t.Errorf("got %s, %d people, %d documents", f.FirstOut, f.People, f.Documents)
+	}
+	if got := f.Steps[2].WaitsFor; got != "all processes follow; nothing is in flight for 4s; nothing starts for 10s if callers do not report" {
+		t.Errorf("%s waits for %q", f.Steps[2].Step, got)
+	}
+	accepts := func(p *plan.Plan) string {
+		t.Helper()
+		f, err := Look(p, e)
+		if err != nil {
+			t.Fatal(err)
+		}
+		i := slices.IndexFunc(f.Steps, func(s Foreseen) bool { return s.Kind == plan.Person })
+		return f.Steps[i].WaitsFor
+	}
+	if got := accepts(parse(t, shop)); got != "a person accepts blue" {
+		t.Errorf("a manual acceptance waits for %q", got)
+	}
+	if got := accepts(parse(t, strings.Replace(shop, "manual: true", "hold: 5m", 1))); got != "" {
+		t.Errorf("an acceptance by time waits for %q, want nothing but its hold", got)
 	}
 	writes := 0
 	for _, s := range f.Steps {
@@ -135,9 +159,9 @@ func TestRisks(t *testing.T) {
 		want           string
 	}{
 		{"hold below the jitter", "hold: 1m", "hold: 2s", Estate{Jitter: 5 * time.Second}, "ramp.hold: 2s is shorter than the random delay"},
-		{"no hold", "hold: 1m", "", Estate{}, "ramp.hold: nothing is waited for"},
+		{"no hold", "hold: 1m", "", Estate{}, "ramp.hold: the steps follow without a pause"},
 		{"no ramp", "ramp: {steps: [1, 50], hold: 1m}\n", "", Estate{}, "ramp.steps: there are none"},
-		{"nobody accepts", "verify: {manual: true}\n", "", Estate{}, "verify: nobody accepts"},
+		{"nobody accepts", "verify: {manual: true}\n", "", Estate{}, "verify: there is no pause and no manual acceptance"},
 		{"warm", "warm: 10s", "warm: 20m", Estate{}, "deploy.warm: 20m0s is as long as the timeout of 15m0s"},
 		{"nothing to restart", "warm: 10s", "warm: 10s, batches: {alive: 2}", Estate{Processes: even}, "deploy.batches: order has 2 blue processes, and 2 must stay"},
 		{"many batches", "warm: 10s", "warm: 8m, batches: {sizes: [1]}", Estate{Processes: even}, "2 batches of order are warm after 16m0s at least"},
@@ -150,7 +174,7 @@ func TestRisks(t *testing.T) {
 		{"declared replicas", "", "replicas: {order/blue: 9}\n", Estate{Channel: ch, Processes: even}, "2 green processes of order serve what 11 serve now"},
 		{"nobody takes over", "", "", Estate{Channel: ch, Processes: map[string]sdk.PerColor[int]{"order": {Blue: 1}}}, "no green process of order reports"},
 		{"neutral", "", "", Estate{Channel: ch, Neutral: map[string]int{"order": 2}}, "2 processes of order have no colour"},
-		{"window closes", "", "caps: {windows: [{days: [fri], from: '09:00', to: '17:00'}]}\n", Estate{Now: friday}, "caps.windows: the release takes 3m32s at least"},
+		{"window closes", "", "caps: {windows: [{days: [fri], from: '09:00', to: '17:00'}]}\n", Estate{Now: friday}, "caps.windows: the release takes 3m8s at least"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -184,8 +208,8 @@ func TestWindows(t *testing.T) {
 	}
 }
 
-// Production's own functions keep every request on its colour, in every step and
-// over every change, and split as the plan says.
+// With the decision functions of the SDK, each request stays on its colour in every step and during
+// every change. The split matches the plan.
 func TestSimulate(t *testing.T) {
 	for _, key := range []string{"", "user-id"} {
 		ch := channel(key)
@@ -221,7 +245,7 @@ func TestSimulate(t *testing.T) {
 	}
 }
 
-// The same seed gives the same outcome, another one another.
+// The same seed gives the same outcome, and different seeds give different outcomes.
 func TestSimulateRepeats(t *testing.T) {
 	run := func(seed uint64) string {
 		ch := channel("")
@@ -241,7 +265,57 @@ func TestSimulateRepeats(t *testing.T) {
 	}
 }
 
+// TestSimulateManyServices checks that a simulation does not compute repeated calls again for each
+// service of a channel. The result is the same as with a separate computation of each call.
+func TestSimulateManyServices(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
+	defer cancel()
+	simulate := func(services, requests int, named bool) *Outcome {
+		ch := channel("")
+		ch.Services = nil
+		for i := range services {
+			ch.Services = append(ch.Services, fmt.Sprintf("service-%d", i))
+		}
+		traffic := Generate(ch, 7, requests, 100)
+		if named {
+			for i := range traffic {
+				traffic[i].Calls = ch.Services
+			}
+		}
+		out, err := SimulateContext(ctx, ch, parse(t, shop), traffic, Setting{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return out
+	}
+	if short, long := simulate(50, 300, false), simulate(50, 300, true); !reflect.DeepEqual(short, long) {
+		t.Errorf("got %+v\nwant %+v", short, long)
+	}
+	simulate(1_000, 10_000, false) // takes ten minutes if each call is computed separately
+}
+
+func TestSimulateEnds(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	ch, seen := channel(""), 0
+	_, err := SimulateContext(ctx, ch, parse(t, shop), Generate(ch, 7, 100, 10), Setting{Progress: func(document, of int) {
+		if seen++; document != seen || of != 17 {
+			t.Errorf("document %d of %d, want %d of 17", document, of, seen)
+		}
+		if document == 3 {
+			cancel()
+		}
+	}})
+	if !errors.Is(err, context.Canceled) || seen != 3 {
+		t.Errorf("got %v after %d documents, want the end at the third", err, seen)
+	}
+}
+
 func TestReadTraffic(t *testing.T) {
+	for _, text := range []string{"{}\r{}", "{} {}\n", "[{}, {}]", " \n[{}, {}]", "\ufeff\r\n\t[{}, {}]\n", "\ufeff{}\n{}"} {
+		if got, err := ReadTraffic(strings.NewReader(text)); err != nil || len(got) != 2 || *got[0].Seed == *got[1].Seed {
+			t.Errorf("%q: got %d requests, %v, want 2 with seeds of their own", text, len(got), err)
+		}
+	}
 	good := `{"seed": 7, "user": "ann", "attributes": {"user-id": "ann"}, "calls": ["order"]}
 
 {}
@@ -253,6 +327,7 @@ func TestReadTraffic(t *testing.T) {
 	for text, want := range map[string]string{
 		"{}\n{\"sed\": 1}":             "line 2: ",
 		"{\"seed\": -1}":               "line 1: ",
+		"\n \n{\"seed\": -1}":          "line 3: ",
 		strings.Repeat("x", maxLine+1): "line 1: ",
 	} {
 		if _, err := ReadTraffic(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
@@ -261,7 +336,7 @@ func TestReadTraffic(t *testing.T) {
 	}
 }
 
-// A call that leaves its colour is seen.
+// A cross-colour call is counted.
 func TestCrossingIsSeen(t *testing.T) {
 	ch := channel("")
 	out := Traffic{}
@@ -277,7 +352,7 @@ func TestCrossingIsSeen(t *testing.T) {
 	}
 }
 
-// Rules that end, and lists of ids, count as they do in processes at that time.
+// Rules with an end time and lists of IDs have the same effect as in a process at that time.
 func TestSimulateRules(t *testing.T) {
 	ends := time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC)
 	list := func(expires time.Time) Setting {

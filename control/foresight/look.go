@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -12,55 +13,56 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Estate is what is known of where the release will happen. The zero value knows
-// nothing; what depends on it is not judged then.
+// Estate describes the environment of a release, as far as it is known. If a field is zero, the
+// checks that need it are skipped.
 type Estate struct {
-	// Channel is the channel's document; nil: not known.
+	// Channel is the channel's document; nil: unknown.
 	Channel *sdk.Channel
-	// Jitter bounds the random delay before registry writes.
+	// Jitter is the maximum random delay before processes write to the registry.
 	Jitter time.Duration
-	// Processes are how many report, by service of the channel.
+	// Processes is the number of processes that report, by service of the channel.
 	Processes map[string]sdk.PerColor[int]
-	// Neutral are how many processes without a colour report, by service of the channel.
+	// Neutral is the number of reporting processes without a colour, by service of the channel.
 	Neutral map[string]int
-	// Now is the time at which the release would begin; zero: windows are not judged.
+	// Now is the time at which the release would begin; zero: time windows are not checked.
 	Now time.Time
 }
 
-// Forecast is what a release will do.
+// Forecast describes the expected course of a release.
 type Forecast struct {
 	Steps []Foreseen `json:"steps"`
-	// AtLeast is the sum of what the steps take even if every process follows at
-	// once and every deployment takes no time.
+	// AtLeast is the minimum duration of the release. It assumes that every process follows at once
+	// and that deployments take no time.
 	AtLeast time.Duration `json:"atLeast"`
-	// Likely adds the random delay of processes to each document that makes them
-	// write to the registry.
+	// Likely is AtLeast plus the maximum random delay for each document that makes processes write
+	// to the registry.
 	Likely    time.Duration `json:"likely"`
 	Documents int           `json:"documents"`
-	People    int           `json:"people"`             // times that a person is waited for
+	People    int           `json:"people"`             // how often the release waits for an operator
 	Begins    time.Time     `json:"begins,omitzero"`    // when the next window opens; zero: at once
-	Closes    time.Time     `json:"closes,omitzero"`    // when the window closes in which it begins; zero: never
+	Closes    time.Time     `json:"closes,omitzero"`    // when that window closes; zero: never
 	Risks     []Risk        `json:"risks,omitempty"`    // in the order of the plan
-	FirstOut  time.Duration `json:"firstOut,omitempty"` // at least, from the begin until the first colour has its certificate
+	FirstOut  time.Duration `json:"firstOut,omitempty"` // minimum time from the beginning until the first colour has its certificate
 }
 
-// Foreseen is one step.
+// Foreseen is the forecast for one step.
 type Foreseen struct {
 	plan.Step
 	Documents int           `json:"documents"`
-	Writes    int           `json:"writes"` // of the documents, how many make processes write to the registry
+	Writes    int           `json:"writes"` // number of documents that make processes write to the registry
 	AtLeast   time.Duration `json:"atLeast"`
-	From      time.Duration `json:"from"` // at least, from the begin of the release
+	From      time.Duration `json:"from"` // minimum time since the beginning of the release
+	WaitsFor  string        `json:"waitsFor"`
 }
 
-// Risk is something that may go wrong.
+// Risk describes a possible problem of a release.
 type Risk struct {
-	Field string `json:"field"` // of the plan; "" if it is not the plan's
+	Field string `json:"field"` // of the plan; "" if the plan is not the cause
 	Text  string `json:"text"`
 	Mend  string `json:"mend,omitempty"`
 }
 
-// String is one line.
+// String returns the risk as one line of text.
 func (r Risk) String() string {
 	text := r.Text
 	if r.Field != "" {
@@ -72,7 +74,8 @@ func (r Risk) String() string {
 	return text
 }
 
-// Look foresees a release. The error is that of the rule which forbids a step of it.
+// Look returns the forecast for a release. If a rule forbids a step, it returns the error of that
+// rule.
 func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 	ch := e.Channel
 	if ch == nil {
@@ -85,7 +88,7 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 	e.Jitter = cmp.Or(p.Jitter, e.Jitter)
 	f := &Forecast{Documents: len(docs)}
 	for i, step := range p.Steps() {
-		s := Foreseen{Step: step, From: f.AtLeast, AtLeast: atLeast(p, step)}
+		s := Foreseen{Step: step, From: f.AtLeast, AtLeast: atLeast(p, step), WaitsFor: waitsFor(p, step)}
 		before := ch
 		for j := range docs {
 			if docs[j].At == i {
@@ -112,7 +115,7 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 	return f, nil
 }
 
-// blank is an idle channel for a plan of which only the file is known.
+// blank returns an idle channel for a plan without a known channel.
 func blank(p *plan.Plan, services []string) *sdk.Channel {
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: p.Channel, Revision: 1, State: sdk.Idle,
@@ -120,14 +123,45 @@ func blank(p *plan.Plan, services []string) *sdk.Channel {
 	}
 }
 
-// atLeast is what a step takes if nobody has to be waited for.
-func atLeast(p *plan.Plan, s plan.Step) time.Duration {
-	settle := cmp.Or(p.Waits.ClientTimeout, store.DefaultClientTimeout) + time.Second
+// settle returns the time between the two rounds of reports in which nothing may be in flight.
+func settle(p *plan.Plan) time.Duration {
+	return cmp.Or(p.Waits.ClientTimeout, store.DefaultClientTimeout) + time.Second
+}
+
+// waitsFor describes the condition for the end of a step, without hold time and gates.
+func waitsFor(p *plan.Plan, s plan.Step) string {
+	const follow = "all processes follow"
 	switch s.Kind {
-	case plan.Activate:
-		return settle + s.Hold
 	case plan.Close:
-		return p.Waits.Linger + settle + cmp.Or(p.Waits.Quiet, store.DefaultQuiet) + s.Hold
+		parts := []string{follow, fmt.Sprintf("nothing is in flight for %s", settle(p))}
+		if p.Waits.Linger > 0 {
+			parts = append(parts, fmt.Sprintf("messages arrive for %s", p.Waits.Linger))
+		}
+		if p.Waits.Quiet > 0 {
+			parts = append(parts, fmt.Sprintf("nothing starts for %s", p.Waits.Quiet))
+		} else {
+			parts = append(parts, fmt.Sprintf("nothing starts for %s if callers do not report", store.DefaultQuiet))
+		}
+		return strings.Join(parts, "; ")
+	case plan.DeployTo:
+		if p.Deploy.Warm > 0 {
+			return fmt.Sprintf("all processes are back, and up for %s", p.Deploy.Warm)
+		}
+		return "all processes are back"
+	case plan.Person:
+		if !s.Manual {
+			return "" // only the hold time and the gates remain
+		}
+		return "a person accepts " + s.Color.String()
+	}
+	return follow
+}
+
+// atLeast returns the duration of a step if all processes follow at once and all callers report.
+func atLeast(p *plan.Plan, s plan.Step) time.Duration {
+	switch s.Kind {
+	case plan.Close:
+		return p.Waits.Linger + settle(p) + p.Waits.Quiet + s.Hold
 	case plan.DeployTo:
 		return p.Deploy.Warm + s.Hold
 	}
@@ -145,8 +179,8 @@ func writes(before, after *sdk.Channel) bool {
 	return false
 }
 
-// PlainWeight is the weight of a colour that callers without the SDK follow, of a
-// hundred: the larger share has all of it, and a share above 0 at least 1.
+// PlainWeight returns the weight of a colour's instances, from 0 to 100, for callers without the
+// SDK. The colour with the larger share has 100. A colour with a share above 0 has at least 1.
 func PlainWeight(ch *sdk.Channel, color sdk.Color) int {
 	if !ch.IsActive() {
 		return full
@@ -163,7 +197,8 @@ func PlainWeight(ch *sdk.Channel, color sdk.Color) int {
 
 const full = 100
 
-// windows says when the release begins and what of it falls outside.
+// windows sets the start of the release and the end of its time window. It returns a risk if the
+// release does not fit into the window.
 func (f *Forecast) windows(caps plan.Caps, now time.Time) []Risk {
 	if len(caps.Windows) == 0 || now.IsZero() {
 		return nil
@@ -187,7 +222,8 @@ func (f *Forecast) windows(caps plan.Caps, now time.Time) []Risk {
 	return nil
 }
 
-// nextChange returns the first time from now on at which steps may begin, or may not.
+// nextChange returns the first time at which steps may begin or, if open is false, may no longer
+// begin. It searches eight days.
 func nextChange(caps plan.Caps, from time.Time, open bool) (time.Time, bool) {
 	if caps.Open(from) == open {
 		return from, true

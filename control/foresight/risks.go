@@ -9,12 +9,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// manySteps is how many changes of weights are many for callers that make a new
-// connection with each.
+// manySteps is the number of weight changes above which Look reports a risk. Some callers without
+// the SDK make new connections after each change.
 const manySteps = 10
 
-// overload is how many times of what it serves at 1:1 a colour can take: as much as
-// both colours serve together.
+// overload is the highest acceptable increase of a colour's load. At 2, one colour serves as much
+// as both colours serve together at 1:1.
 const overload = 2.0
 
 func risks(p *plan.Plan, e Estate) []Risk {
@@ -51,7 +51,7 @@ func channelRisks(p *plan.Plan, e Estate) []Risk {
 	return found
 }
 
-// holdRisks are about what is not looked at for long enough.
+// holdRisks returns the risks of hold times that are too short to observe the new code.
 func holdRisks(p *plan.Plan, jitter time.Duration) []Risk {
 	var found []Risk
 	for _, r := range []struct {
@@ -66,10 +66,10 @@ func holdRisks(p *plan.Plan, jitter time.Duration) []Risk {
 	case len(p.Ramp.Steps) == 0:
 		found = append(found, Risk{"ramp.steps", "there are none: the new code gets everything at once", "ramp: {steps: doubling, hold: 2m}"})
 	case p.Ramp.Hold == 0 && !p.Ramp.Manual:
-		found = append(found, Risk{"ramp.hold", "nothing is waited for between the steps: nobody sees whether the new code is good", "hold: 2m, or manual: true"})
+		found = append(found, Risk{"ramp.hold", "the steps follow without a pause: there is no time to see if the new code works", "hold: 2m, or manual: true"})
 	}
 	if p.Verify.Hold == 0 && !p.Verify.Manual {
-		found = append(found, Risk{"verify", "nobody accepts the new code and no time passes before the way back is closed", "manual: true, or hold: 10m"})
+		found = append(found, Risk{"verify", "there is no pause and no manual acceptance before the old code is replaced", "manual: true, or hold: 10m"})
 	}
 	return found
 }
@@ -96,7 +96,8 @@ func deployRisks(p *plan.Plan, e Estate) (found []Risk) {
 	return found
 }
 
-// plainRisks are about callers without the SDK, which know weights only.
+// plainRisks returns the risks for callers without the SDK, which use only the weights of
+// instances.
 func plainRisks(p *plan.Plan) []Risk {
 	found := []Risk{{"", fmt.Sprintf("callers without the SDK that read only an instance's weight, not its metadata, send up to %s of their calls to %s between its opening and its first share: no instance weighs less than 1 of 100",
 		percentOf(1, full+1), p.First), "put the SDK into them, or see full-weight in docs/registry.md"}}
@@ -129,7 +130,8 @@ func plainRisks(p *plan.Plan) []Risk {
 	return found
 }
 
-// loadRisks are about who takes over from a colour that is drained.
+// loadRisks returns the risks for the colour that serves all requests while the other one is
+// drained.
 func loadRisks(p *plan.Plan, e Estate) []Risk {
 	var found []Risk
 	if e.Channel == nil {
@@ -151,7 +153,7 @@ func loadRisks(p *plan.Plan, e Estate) []Risk {
 			stays, goes := n.Of(c), n.Of(c.Other())
 			switch {
 			case stays == 0 && known:
-				found = append(found, Risk{"", fmt.Sprintf("no %s process of %s reports: nobody takes over while %s is drained", c, service, c.Other()), ""})
+				found = append(found, Risk{"", fmt.Sprintf("no %s process of %s reports: no process serves requests while %s is drained", c, service, c.Other()), ""})
 			case stays > 0 && float64(stays+goes)/float64(stays) > overload:
 				found = append(found, Risk{"", fmt.Sprintf("while %s is drained, %d %s processes of %s serve what %d serve now: %.1f times the load of each", c.Other(), stays, c, service, stays+goes, float64(stays+goes)/float64(stays)),
 					"halves of the same size"})

@@ -2,69 +2,81 @@ package foresight
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/input/attributes"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// Outcome is what becomes of traffic in a release.
+// Outcome is the result of a simulation.
 type Outcome struct {
 	Requests int       `json:"requests"`
 	Users    int       `json:"users"`
 	Steps    []Traffic `json:"steps"`
-	// Moved is how many users have come to another colour in the whole release at
-	// least once; going there and back is the least that a release does.
+	// Moved is the number of users that changed to another colour at least once. Even the simplest
+	// release moves users to the other colour and back.
 	Moved int `json:"moved"`
-	// Crossings is the sum of those of the steps.
+	// Crossings is the number of cross-colour calls in all steps, including those of requests that
+	// were in flight during a change.
 	Crossings int `json:"crossings"`
 }
 
-// Traffic is what becomes of it under one document: all requests are sent under it
-// once, and once more as those that are under way while it is published.
+// Traffic is the result for one document. Each request is sent once under the document. In
+// addition, it is sent once as a request that is in flight while the document is published.
 type Traffic struct {
 	Step     string            `json:"step"`
 	Phase    plan.Phase        `json:"phase"`
 	Revision int64             `json:"revision"`
-	Wanted   sdk.PerColor[int] `json:"wanted"` // the share
-	Got      sdk.PerColor[int] `json:"got"`    // requests
-	Free     int               `json:"free"`   // requests that are on no colour: the channel is idle
-	// Moved is how many users are on another colour than under the document before;
-	// Mixed are those whose requests go to both.
+	Wanted   sdk.PerColor[int] `json:"wanted"` // the published share
+	Got      sdk.PerColor[int] `json:"got"`    // number of requests
+	Free     int               `json:"free"`   // requests without a colour, because the channel is idle
+	// Moved is the number of users on another colour than under the previous document. Mixed is the
+	// number of users with requests on both colours.
 	Moved int `json:"moved"`
 	Mixed int `json:"mixed"`
-	// Crossings are calls that leave the colour of their request, Late decisions
-	// that were not made at the root, Refused calls that fail. UnderWay are the
-	// crossings among requests that began under the document before.
+	// Crossings is the number of cross-colour calls, Late the number of decisions that were not
+	// made at the root, and Refused the number of calls that fail. UnderWay is the number of
+	// cross-colour calls of requests that began under the previous document.
 	Crossings int `json:"crossings"`
 	Late      int `json:"late"`
 	Refused   int `json:"refused"`
 	UnderWay  int `json:"underWay"`
 }
 
-// Percent is the measured share of a colour.
+// Percent returns the measured share of a colour.
 func (t Traffic) Percent(c sdk.Color) float64 {
 	return 100 * float64(t.Got.Of(c)) / float64(max(t.Got.Blue+t.Got.Green, 1))
 }
 
-// Setting is what traffic meets beside the documents.
+// Setting contains the conditions of a simulation other than the documents.
 type Setting struct {
-	// At is when requests begin that do not say it themselves; zero: nobody knows, so
-	// rules that hold at times or end do not hold.
+	// At is the start time of requests that have none. If it is zero, the time is unknown, and
+	// rules that depend on the time do not apply.
 	At time.Time
-	// Lists are those that the rules name; a condition on another one is unknown.
+	// Lists contains the lists that the rules use. A condition with any other list is unknown.
 	Lists []*condition.List
+	// Progress is called before the traffic is sent through each document; may be nil.
+	Progress func(document, of int)
 }
 
-// Simulate sends traffic through each document of the release, with the functions
-// that processes decide by: [sdk.Rules.DecideRoot] where it enters,
-// [sdk.Rules.Decide] at each call and [sdk.Rules.Arrive] at each service. Every
-// service is taken to have processes of both colours, and callers to see those
-// that are registered. The result depends on nothing else.
+// Simulate sends traffic through each document of the release. It uses the functions that processes
+// use to decide: [sdk.Rules.DecideRoot] where a request enters, [sdk.Rules.Decide] at each call and
+// [sdk.Rules.Arrive] at each service. It assumes that every service has processes of both colours,
+// and that callers see all registered ones. The result depends only on the arguments.
 func Simulate(ch *sdk.Channel, p *plan.Plan, traffic []Request, in Setting) (*Outcome, error) {
+	return SimulateContext(context.Background(), ch, p, traffic, in)
+}
+
+// checkEvery is the number of requests after which a simulation checks whether ctx has ended.
+const checkEvery = 1024
+
+// SimulateContext is like [Simulate], but returns the error of ctx when ctx ends.
+func SimulateContext(ctx context.Context, ch *sdk.Channel, p *plan.Plan, traffic []Request, in Setting) (*Outcome, error) {
 	docs, err := Documents(ch, p)
 	if err != nil {
 		return nil, err
@@ -83,16 +95,26 @@ func Simulate(ch *sdk.Channel, p *plan.Plan, traffic []Request, in Setting) (*Ou
 	out := &Outcome{Requests: len(traffic), Users: len(users)}
 	moved := map[string]bool{}
 	var before *sdk.Rules
-	for _, d := range docs {
+	members := map[string]bool{}
+	for _, service := range ch.Services {
+		members[service] = true
+	}
+	for n, d := range docs {
+		if in.Progress != nil {
+			in.Progress(n+1, len(docs))
+		}
 		rules := sdk.NewRules(sdk.FromSource, sdk.Index{}, []*sdk.Channel{d.Channel}).WithLists(in.Lists...)
 		t := Traffic{Step: d.Step.String(), Phase: d.Step.Phase, Revision: d.Channel.Revision, Wanted: d.Channel.Share}
 		if !d.Channel.IsActive() {
 			t.Wanted = sdk.PerColor[int]{}
 		}
-		s := sender{channel: d.Channel, at: in.At}
+		s := sender{channel: d.Channel, members: members, at: in.At}
 		seen := map[string]sdk.Color{}
 		mixed := map[string]bool{}
 		for i := range traffic {
+			if i%checkEvery == 0 && ctx.Err() != nil {
+				return nil, context.Cause(ctx)
+			}
 			color := s.send(&t, &traffic[i], rules, rules)
 			if u := traffic[i].User; u != "" && color != sdk.Neutral {
 				if was, ok := seen[u]; ok && was != color {
@@ -113,7 +135,7 @@ func Simulate(ch *sdk.Channel, p *plan.Plan, traffic []Request, in Setting) (*Ou
 				moved[u] = true
 			}
 			if users[u] = color; mixed[u] {
-				users[u] = sdk.Neutral // on no colour that it could leave
+				users[u] = sdk.Neutral // on no single colour that the user could leave
 			}
 		}
 		out.Crossings += t.Crossings + t.UnderWay
@@ -127,15 +149,16 @@ func Simulate(ch *sdk.Channel, p *plan.Plan, traffic []Request, in Setting) (*Ou
 // sender sends requests under the rules of one channel.
 type sender struct {
 	channel *sdk.Channel
+	members map[string]bool // the channel's services
 	at      time.Time
 	root    []sdk.Decision
-	carried [2][]sdk.Decision // one is read while the other is written
+	carried [2][]sdk.Decision // two buffers: one is read while the other is written
 }
 
-// send sends one request that is decided under the rules of its root and travels
-// under later ones, and returns its colour.
+// send sends one request and returns its colour. The root rules decide the colour, and the later
+// rules apply to the calls.
 func (s *sender) send(t *Traffic, r *Request, root, later *sdk.Rules) sdk.Color {
-	req := sdk.Request{Seed: sdk.Seed(*r.Seed), Attributes: func(name string) (string, bool) { v, ok := r.Attributes[name]; return v, ok }}
+	req := sdk.Request{Seed: sdk.Seed(*r.Seed), Attributes: func(name string) (string, bool) { return attributes.Get(r.Attributes, name) }}
 	if at := cmp.Or(r.At, s.at); !at.IsZero() {
 		req.Now = func() time.Time { return at }
 	}
@@ -151,7 +174,9 @@ func (s *sender) send(t *Traffic, r *Request, root, later *sdk.Rules) sdk.Color 
 		calls = s.channel.Services
 	}
 	caller, carried, live := sdk.Caller{Converged: true}, s.root, s.live(later)
+	was := sdk.Caller{}
 	for i, service := range calls {
+		member := s.members[service]
 		d := later.Decide(caller, service, sdk.Request{Carried: carried, Seed: req.Seed}, live)
 		switch {
 		case d.Refused:
@@ -163,20 +188,31 @@ func (s *sender) send(t *Traffic, r *Request, root, later *sdk.Rules) sdk.Color 
 			t.Late++
 		}
 		color := d.Color
-		if color == sdk.Neutral && s.channel.Has(service) { // any instance: that of the request's own point
+		if color == sdk.Neutral && member { // any instance: chosen by the request's seed
 			color = sdk.Colors[req.Seed%2]
 		}
-		if !s.channel.Has(service) {
+		if !member {
 			color = sdk.Neutral
 		}
-		caller = sdk.Caller{Service: service, Color: color, Converged: true}
-		carried = later.Arrive(caller, sdk.Request{Carried: carried, Seed: req.Seed}, s.carried[i%2][:0])
-		s.carried[i%2] = carried
+		was, caller = caller, sdk.Caller{Service: service, Color: color, Converged: true}
+		arrived := later.Arrive(caller, sdk.Request{Carried: carried, Seed: req.Seed}, s.carried[i%2][:0])
+		s.carried[i%2] = arrived
+		if same := len(r.Calls) == 0 && i > 0 && was.Color == color && slices.Equal(arrived, carried); same {
+			// The remaining services are in the channel as well, so each further call has the same
+			// result.
+			if d.Crossing() {
+				t.Crossings += len(calls) - i - 1
+			} else if d.Reason == sdk.Late {
+				t.Late += len(calls) - i - 1
+			}
+			break
+		}
+		carried = arrived
 	}
 	return entered.Color
 }
 
-// live are the colours that callers see under the rules.
+// live returns the colours that callers see under the rules.
 func (s *sender) live(rules *sdk.Rules) sdk.Live {
 	live, ch := sdk.Live(0), rules.Channel(s.channel.Name)
 	for _, c := range sdk.Colors {

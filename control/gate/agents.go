@@ -11,30 +11,32 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// LogsPart is the name under which a process says that it counts what it logs.
+// LogsPart is the capability that a process reports if it counts its log records.
 const LogsPart = "logs"
 
-// Takeover is a step in which a colour gets more.
+// Takeover is a step in which a colour gets more traffic.
 type Takeover struct {
 	Channel  string
 	Services []string
-	Color    sdk.Color // that takes over
-	Share    float64   // of all, after the step
+	Color    sdk.Color // the colour that gets more
+	Share    float64   // of all requests, after the step
 }
 
-// What is below these per process is no load that anybody would notice, and no time
-// that clients would not wait for: p99 is noisy on busy machines.
+// Lower bounds of the default limits per process. Less load is negligible, and clients accept
+// shorter response times. On busy machines, the p99 is noisy.
 const (
 	minRate     = 5.0 // requests per second
 	minInFlight = 4.0
 	minP99      = store.DefaultClientTimeout
 )
 
-// Headroom judges whether the processes of the colour stand what they would get:
-// the requests of all processes of the service, by the share of the colour, evenly
-// over those of the colour that are there. The most that a process of either colour
-// has shown is never below the mean, so that noise alone refuses no step. A process
-// that is much slower than the others of its service gets no more, either.
+// Headroom checks whether the processes of the colour can handle their load after the step. The
+// expected load is the requests of all processes of the service times the share of the colour,
+// spread evenly over the colour's processes.
+//
+// The default limit is based on the highest load that a process of either colour has shown. That
+// value is never below the mean, so noise alone does not fail a step. Headroom also fails if a
+// process of the colour is much slower than the other processes of its service.
 func Headroom(h *plan.Headroom, to Takeover, reports []sdk.Report) Answer {
 	limit := h.Limit
 	if limit == 0 {
@@ -47,7 +49,7 @@ func Headroom(h *plan.Headroom, to Takeover, reports []sdk.Report) Answer {
 		case l.processes == 0:
 			return fails("%s has no process of %s", service, to.Color)
 		case l.unmeasured != "":
-			return noData("%s does not say what it carries", l.unmeasured)
+			return noData("%s does not report its load", l.unmeasured)
 		}
 		per := to.Share / float64(l.processes)
 		rate := stated(h.Capacity, service, to.Color, max(limit*l.peak, minRate))
@@ -67,8 +69,8 @@ func Headroom(h *plan.Headroom, to Takeover, reports []sdk.Report) Answer {
 	return passes("%s", strings.Join(texts, "; "))
 }
 
-// slow names a process of the side that takes over whose requests take too long
-// already.
+// slow describes the slowest process of the colour that gets more traffic, if its p99 is above the
+// limit. Otherwise it returns "".
 func slow(h *plan.Headroom, limit float64, service string, to Takeover, reports []sdk.Report) string {
 	var all []time.Duration
 	var worst *sdk.Report
@@ -93,17 +95,17 @@ func slow(h *plan.Headroom, limit float64, service string, to Takeover, reports 
 	if most <= stands {
 		return ""
 	}
-	return fmt.Sprintf("%s: p99 is %s of %s", who(worst), most.Round(time.Millisecond), stands.Round(time.Millisecond))
+	return fmt.Sprintf("%s: p99 is %s of %s", processLabel(worst), most.Round(time.Millisecond), stands.Round(time.Millisecond))
 }
 
-// rounded bears that reports have one decimal.
+// rounded is a tolerance, because reports have one decimal.
 const rounded = 1.02
 
-// load is what a service carries.
+// load is the present load of a service.
 type load struct {
 	processes                             int // of the colour
 	started, inFlight, peak, peakInFlight float64
-	unmeasured                            string // a process that starts something and does not say how much
+	unmeasured                            string // a process that starts requests but does not report its load
 }
 
 func carried(service string, to Takeover, reports []sdk.Report) (l load) {
@@ -114,7 +116,7 @@ func carried(service string, to Takeover, reports []sdk.Report) (l load) {
 		}
 		c, _ := r.Of(to.Channel)
 		if c.Load.Revision == 0 && c.Starts.Blue+c.Starts.Green > 0 {
-			l.unmeasured = who(r)
+			l.unmeasured = processLabel(r)
 		}
 		if r.Identity.Color == to.Color {
 			l.processes++
@@ -126,12 +128,13 @@ func carried(service string, to Takeover, reports []sdk.Report) (l load) {
 	return l
 }
 
-func who(r *sdk.Report) string {
+// processLabel returns the service, colour, host and PID of a process for display.
+func processLabel(r *sdk.Report) string {
 	return fmt.Sprintf("%s/%s %s:%d", r.Identity.Service, r.Identity.Color, r.Identity.Host, r.Identity.PID)
 }
 
-// stated is what the plan says for the service and colour, or for the service, or
-// else what was shown.
+// stated returns the plan's value for the service and colour, or else for the service. If the plan
+// has neither, it returns shown.
 func stated[V any](values map[string]V, service string, color sdk.Color, shown V) V {
 	for _, name := range []string{service + "/" + color.String(), service} {
 		if v, ok := values[name]; ok {
@@ -141,7 +144,7 @@ func stated[V any](values map[string]V, service string, color sdk.Color, shown V
 	return shown
 }
 
-// Logs judges what the processes log for requests of a colour.
+// Logs checks the number of log records that the processes write for requests of a colour.
 func Logs(e *plan.ErrorLogs, channel string, color sdk.Color, reports []sdk.Report) Answer {
 	logged, started, counting := 0.0, 0.0, 0
 	for i := range reports {
@@ -160,7 +163,7 @@ func Logs(e *plan.ErrorLogs, channel string, color sdk.Color, reports []sdk.Repo
 	text := fmt.Sprintf("%.0f logged in a minute for %s by %d processes", logged, color, counting)
 	switch {
 	case counting == 0:
-		return noData("no process counts what it logs")
+		return noData("no process counts its log records")
 	case e.Max != nil && logged > *e.Max:
 		return fails("%s (max %g)", text, *e.Max)
 	case e.PerRequest != nil && logged > 0 && started == 0:
@@ -171,7 +174,7 @@ func Logs(e *plan.ErrorLogs, channel string, color sdk.Color, reports []sdk.Repo
 	return passes("%s", text)
 }
 
-// Uptime judges how long the processes of a colour are up.
+// Uptime checks the time since the start of each process of a colour.
 func Uptime(least time.Duration, now time.Time, services []string, color sdk.Color, reports []sdk.Report) Answer {
 	for _, service := range services {
 		n := 0
@@ -182,7 +185,7 @@ func Uptime(least time.Duration, now time.Time, services []string, color sdk.Col
 			}
 			n++
 			if up := now.Sub(r.Identity.Start); up < least {
-				return noData("%s is up for %s of %s", who(r), up.Round(time.Second), least)
+				return noData("%s is up for %s of %s", processLabel(r), up.Round(time.Second), least)
 			}
 		}
 		if n == 0 {

@@ -20,29 +20,29 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Subject is what a gate is asked about.
+// Subject is the step that a gate is checked for.
 type Subject struct {
 	Channel  string
 	Release  string
-	Stage    string // of the plan, if it has several
+	Stage    string // of the plan, if it has stages
 	Services []string
-	Color    sdk.Color // that the step is about
+	Color    sdk.Color // the colour that the step changes
 	Step     string
-	// Takeover is what the step would do; nil if no colour gets more by it.
+	// Takeover is the effect of the step; nil if no colour gets more traffic.
 	Takeover *Takeover
 }
 
-// Asker asks gates. Its methods may be called concurrently.
+// Asker evaluates gates. Its methods are safe for concurrent use.
 type Asker struct {
-	// Agents lists what the processes report.
+	// Agents returns the reports of the processes.
 	Agents func(ctx context.Context) ([]sdk.Report, error)
-	// Document returns what is published of a channel.
+	// Document returns the published document of a channel.
 	Document func(ctx context.Context, channel string) (*sdk.Channel, error)
-	// Client asks HTTP servers; nil: [http.DefaultClient].
+	// Client sends the HTTP requests; nil: [http.DefaultClient].
 	Client *http.Client
 }
 
-// Check returns what a gate says. It obeys ctx.
+// Check evaluates a gate and returns its answer. It returns early when ctx ends.
 func (k *Asker) Check(ctx context.Context, g *plan.Gate, s Subject) Answer {
 	switch {
 	case g.Command != "":
@@ -105,7 +105,7 @@ func (k *Asker) client() *http.Client {
 	return k.Client
 }
 
-// maxAnswer is how much of a server's answer is told to people.
+// maxAnswer is the number of bytes of a server's response that an answer contains.
 const maxAnswer = 400
 
 func (k *Asker) get(ctx context.Context, url string) Answer {
@@ -126,7 +126,7 @@ func (k *Asker) get(ctx context.Context, url string) Answer {
 	return passes("%s", text)
 }
 
-// warm asks for all that is set.
+// warm checks all conditions that are set.
 func (k *Asker) warm(ctx context.Context, w *plan.WarmUp, s Subject) Answer {
 	return k.agents(ctx, func(reports []sdk.Report) Answer {
 		if w.Uptime > 0 {
@@ -136,7 +136,7 @@ func (k *Asker) warm(ctx context.Context, w *plan.WarmUp, s Subject) Answer {
 		}
 		for _, url := range targets(w, s, reports) {
 			if a := k.get(ctx, url); a.Verdict != Passes {
-				return noData("%s", a.Text) // not yet
+				return noData("%s", a.Text) // not warm yet
 			}
 		}
 		if w.Command != "" {
@@ -148,7 +148,7 @@ func (k *Asker) warm(ctx context.Context, w *plan.WarmUp, s Subject) Answer {
 	})
 }
 
-// targets are the URLs of a warm-up: one, or one for each process or service.
+// targets returns the URLs of a warm-up: one URL, or one for each process or service.
 func targets(w *plan.WarmUp, s Subject, reports []sdk.Report) (urls []string) {
 	if w.URL == "" {
 		return nil
@@ -168,7 +168,7 @@ func targets(w *plan.WarmUp, s Subject, reports []sdk.Report) (urls []string) {
 	return slices.Compact(urls)
 }
 
-// query asks a Prometheus server.
+// query evaluates a Prometheus query against its limits.
 func (k *Asker) query(ctx context.Context, q *plan.Query, s Subject) Answer {
 	client, err := api.NewClient(api.Config{Address: q.Address, Client: k.client()})
 	if err != nil {
@@ -177,9 +177,12 @@ func (k *Asker) query(ctx context.Context, q *plan.Query, s Subject) Answer {
 	ask := func(text string, c sdk.Color) ([]float64, error) {
 		text = strings.NewReplacer("{{color}}", c.String(), "{{other}}", c.Other().String(),
 			"{{channel}}", s.Channel, "{{release}}", s.Release).Replace(text)
-		value, _, err := promv1.NewAPI(client).Query(ctx, text, time.Now())
+		value, warnings, err := promv1.NewAPI(client).Query(ctx, text, time.Now())
 		if err != nil {
 			return nil, err
+		}
+		if len(warnings) > 0 { // a Thanos store or a remote read has failed
+			return nil, fmt.Errorf("%w: %s", errPartial, strings.Join(warnings, "; "))
 		}
 		return numbersOf(value)
 	}
@@ -228,8 +231,8 @@ func sum(all []float64) (total float64) {
 	return total
 }
 
-// refused is what an error of a query says: a query that is wrong will not get
-// better by waiting.
+// refused returns the answer for a failed query. If the query is invalid, the gate fails at once,
+// because waiting does not help.
 func refused(err error) Answer {
 	if e, ok := errors.AsType[*promv1.Error](err); ok && e.Type == promv1.ErrBadData {
 		return fails("%v", err)
@@ -237,12 +240,18 @@ func refused(err error) Answer {
 	if errors.Is(err, errNoNumber) {
 		return fails("%v", err)
 	}
+	if errors.Is(err, errPartial) {
+		return noData("%v", err)
+	}
 	return noAnswer(err)
 }
 
-var errNoNumber = errors.New("the query has to give numbers at one time")
+var (
+	errNoNumber = errors.New("the query has to give numbers at one time")
+	errPartial  = errors.New("the server warns that its answer may lack data")
+)
 
-// numbersOf returns the results of a query.
+// numbersOf returns the results of a query as numbers.
 func numbersOf(v model.Value) (all []float64, err error) {
 	switch v := v.(type) {
 	case *model.Scalar:

@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// prometheus answers the queries that the test knows.
+// prometheus is a server that answers the queries of the test.
 func prometheus(w http.ResponseWriter, req *http.Request) {
 	_ = req.ParseForm()
 	vector := func(values ...string) {
@@ -37,6 +37,8 @@ func prometheus(w http.ResponseWriter, req *http.Request) {
 		vector("99")
 	case "scalar":
 		_, _ = fmt.Fprint(w, `{"status":"success","data":{"resultType":"scalar","result":[1,"3"]}}`)
+	case "partial":
+		_, _ = fmt.Fprint(w, `{"status":"success","warnings":["store s3 is unavailable"],"data":{"resultType":"scalar","result":[1,"0"]}}`)
 	case "nan":
 		vector("NaN")
 	case "none blue", "none green":
@@ -109,6 +111,7 @@ func TestCheck(t *testing.T) {
 		{"one below", query("{{color}}/{{other}}", new(1.0), nil), Fails, "0.5 is below 1"},
 		{"scalar", query("scalar", new(2.0), nil), Passes, "3"},
 		{"not a number", query("nan", new(1.0), nil), NoData, "no result"},
+		{"partial data", query("partial", nil, new(1.0)), NoData, "store s3 is unavailable"},
 		{"no result", query("none {{color}}", new(1.0), nil), NoData, "no result"},
 		{"over time", query("matrix", new(1.0), nil), Fails, "numbers at one time"},
 		{"bad query", query("!", new(1.0), nil), Fails, "parse error"},

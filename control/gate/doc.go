@@ -1,7 +1,7 @@
-// Package gate asks what must be true for a release to go on: commands, HTTP and
-// Prometheus servers, and what the agents report.
+// Package gate evaluates the conditions for a release to continue. It uses commands, HTTP and
+// Prometheus servers, and the reports of the processes.
 //
-// Asking and judging are apart. [Number], [Compare], [Logs], [Headroom], [Uptime]
-// and [Total] are pure: numbers in, an [Answer] out. An [Asker] gets the numbers.
-// How often a gate is asked, what it may bear and what follows is for package run.
+// An [Asker] collects the data. [Number], [Compare], [Logs], [Headroom], [Split], [Uptime] and
+// [Total] are pure functions that turn the data into an [Answer]. Package run decides how often a
+// gate is checked, how many failures it tolerates, and the consequences.
 package gate

@@ -9,27 +9,27 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-// Verdict is what a gate says.
+// Verdict is the result of a gate.
 type Verdict int
 
-// The verdicts.
+// The possible verdicts.
 const (
 	Passes   Verdict = iota
-	Fails            // it has answered, and it is bad
-	NoData           // it has answered that there is nothing to judge yet
-	NoAnswer         // it could not be asked
+	Fails            // the data is outside the limits
+	NoData           // there is no data to judge yet
+	NoAnswer         // the check could not be done
 )
 
-// String is one word for people.
+// String returns the verdict in words.
 func (v Verdict) String() string {
 	return [...]string{"passes", "fails", "no data", "no answer"}[v&3]
 }
 
-// Answer is a verdict with a reason.
+// Answer is a verdict with its reason.
 type Answer struct {
 	Verdict Verdict
-	Score   float64 // from 0 to 1; of a verdict that is Passes or Fails
-	Text    string  // for people
+	Score   float64 // from 0 to 1; only if Verdict is Passes or Fails
+	Text    string  // for display
 }
 
 func passes(format string, args ...any) Answer {
@@ -46,8 +46,7 @@ func noData(format string, args ...any) Answer {
 
 func noAnswer(err error) Answer { return Answer{Verdict: NoAnswer, Text: err.Error()} }
 
-// Number judges the results of a query: all must be within. What is not a number
-// is no result.
+// Number checks that all results of a query are within its limits. It ignores results that are NaN.
 func Number(q *plan.Query, results []float64) Answer {
 	results = slices.DeleteFunc(slices.Clone(results), math.IsNaN)
 	if len(results) == 0 {
@@ -73,13 +72,14 @@ func Number(q *plan.Query, results []float64) Answer {
 	return worst
 }
 
-// graded is 1 at the bound, 0 at the worst value and beyond it.
+// graded returns the score of a value outside the bound. The score falls linearly from 1 at the
+// bound to 0 at the worst value.
 func graded(n, bound float64, worst *float64) float64 {
 	if worst == nil || *worst == bound {
 		return 0
 	}
 	score := (*worst - n) / (*worst - bound)
-	if math.IsNaN(score) { // the value is as far away as can be
+	if math.IsNaN(score) { // the value is infinite
 		return 0
 	}
 	return min(1, max(0, score))
@@ -93,8 +93,7 @@ func numbers(all []float64) string {
 	return strings.Join(texts, " ")
 }
 
-// Compare judges the value of the colour that a step is about against that of the
-// other one.
+// Compare checks the value of the step's colour against the value of the other colour.
 func Compare(c *plan.Comparison, is, other float64) Answer {
 	if math.IsNaN(is) || math.IsNaN(other) {
 		return noData("the query has no result for one colour")
@@ -108,7 +107,7 @@ func Compare(c *plan.Comparison, is, other float64) Answer {
 	return passes("%s", text)
 }
 
-// Enough judges how many observations there are.
+// Enough checks the number of observations.
 func Enough(samples, least float64) Answer {
 	if math.IsNaN(samples) || samples < least {
 		return noData("%.6g observations of %g", samples, least)
@@ -116,8 +115,9 @@ func Enough(samples, least float64) Answer {
 	return passes("%.6g observations", samples)
 }
 
-// Total judges the members of a score by their answers, in their order. Without an
-// answer of a member there is none of the score, unless the others decide it.
+// Total combines the answers of a score's members, which are in the order of s.Of. If a member has
+// no data or did not respond, neither has the score, unless the other members already decide the
+// result.
 func Total(s *plan.Score, members []Answer) Answer {
 	sum, most, weights := 0.0, 0.0, 0.0
 	missing := passes("")

@@ -38,7 +38,7 @@ func TestTotal(t *testing.T) {
 	}{
 		{ok, ok, Passes}, {ok, half, Passes}, {half, ok, Fails}, {ok, low, Fails}, {ok, bad, Fails},
 		{none, ok, NoData}, {ok, none, NoData}, {down, none, NoAnswer}, {none, down, NoAnswer},
-		{bad, none, Fails},  // whatever b says
+		{bad, none, Fails},  // for any answer of b
 		{none, bad, Fails},  // below its own floor
 		{half, down, Fails}, // 0.625 at best
 	} {
@@ -48,7 +48,7 @@ func TestTotal(t *testing.T) {
 	}
 }
 
-// A better member never makes a score worse.
+// A better score of one member never makes the total worse.
 func TestTotalIsMonotonic(t *testing.T) {
 	rank := map[Verdict]int{Fails: 0, Passes: 1}
 	rapid.Check(t, func(t *rapid.T) {
@@ -125,8 +125,8 @@ func TestHeadroom(t *testing.T) {
 	}
 }
 
-// With as many processes on both sides the whole may go to one: what a process has
-// shown is never less than the mean.
+// If both colours have the same number of processes, one colour can take all traffic, because the
+// highest load of a process is never below the mean.
 func TestHeadroomRefusesNoEvenPair(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var reports []sdk.Report
@@ -140,7 +140,7 @@ func TestHeadroomRefusesNoEvenPair(t *testing.T) {
 		if got := Headroom(&plan.Headroom{}, to, reports); got.Verdict != Passes {
 			t.Fatalf("%+v", got)
 		}
-		// More on the same processes is never better.
+		// More traffic on the same processes never improves the result.
 		if less := Headroom(&plan.Headroom{Limit: 1.2}, Takeover{"c", to.Services, to.Color, to.Share / 2}, reports); less.Verdict == Fails {
 			if got := Headroom(&plan.Headroom{Limit: 1.2}, to, reports); got.Verdict != Fails {
 				t.Fatalf("%+v, and more: %+v", less, got)

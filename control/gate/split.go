@@ -10,21 +10,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// What processes measure, they measure for so many seconds at least.
+// measured is the minimum time in seconds over which processes measure their rates.
 const measured = 5.0
 
-// Chance explains so many standard deviations, and what arrives comes by tens: one
-// request makes several calls.
+// Differences of up to this number of standard deviations are random variation. Arrivals come in
+// clusters of up to ten, because one request makes several calls.
 const (
 	deviations = 4.4
 	clustered  = 10.0
 )
 
-// Split judges whether what was measured under the channel's document is as its
-// share says.
+// Split checks whether the measured traffic under the channel's document matches its share.
 func Split(s *plan.Split, ch *sdk.Channel, reports []sdk.Report) Answer {
 	if who := unmeasured(ch, reports); who != "" {
-		return noData("%s does not say yet what it carries under revision %d", who, ch.Revision)
+		return noData("%s has not reported its load at revision %d yet", who, ch.Revision)
 	}
 	if !s.Arrivals {
 		return within(s, ch.Share, "requests that enter", Drawn(ch, reports), 1)
@@ -47,7 +46,7 @@ func Split(s *plan.Split, ch *sdk.Channel, reports []sdk.Report) Answer {
 	return passes("%s", text)
 }
 
-// within judges requests per second of both colours.
+// within compares the split of the requests per second with the share.
 func within(s *plan.Split, share sdk.PerColor[int], what string, rate sdk.PerColor[float64], cluster float64) Answer {
 	all := rate.Blue + rate.Green
 	samples, least := all*measured, s.MinSamples
@@ -70,25 +69,26 @@ func within(s *plan.Split, share sdk.PerColor[int], what string, rate sdk.PerCol
 	return passes("%s", text)
 }
 
-// Part is the part of a colour, from 0 to 1; 0 if nobody has one.
+// Part returns the fraction of requests that a colour gets, from 0 to 1. It returns 0 if both
+// shares are 0.
 func Part(share sdk.PerColor[int], c sdk.Color) float64 {
 	return float64(share.Of(c)) / float64(max(1, share.Blue+share.Green))
 }
 
-// unmeasured is a process that carries something and has not said how much under the
-// document's rules.
+// unmeasured returns a process that has traffic but has not yet reported it under the document's
+// rules. It returns "" if there is none.
 func unmeasured(ch *sdk.Channel, reports []sdk.Report) string {
 	for i := range reports {
 		c, known := reports[i].Of(ch.Name)
 		if known && !reports[i].Leaving && c.Load.Revision < ch.Revision && c.Starts.Blue+c.Starts.Green > 0 {
-			return who(&reports[i])
+			return processLabel(&reports[i])
 		}
 	}
 	return ""
 }
 
-// Drawn is how many requests per second have had their colour drawn by the channel's
-// share since its document is as it is, as far as processes have said.
+// Drawn returns the number of requests per second that were assigned to each colour by the share of
+// the channel's present document, as far as processes have reported it.
 func Drawn(ch *sdk.Channel, reports []sdk.Report) (rate sdk.PerColor[float64]) {
 	for i := range reports {
 		if c, _ := reports[i].Of(ch.Name); c.Load.Revision >= ch.Revision {
@@ -99,8 +99,8 @@ func Drawn(ch *sdk.Channel, reports []sdk.Report) (rate sdk.PerColor[float64]) {
 	return rate
 }
 
-// arrived is what the processes of each colour of a service have begun, whatever
-// colour it carried.
+// arrived returns the requests per second that the processes of each colour of a service have
+// started, regardless of the colour that the requests carry.
 func arrived(channel, service string, reports []sdk.Report) (rate sdk.PerColor[float64]) {
 	for i := range reports {
 		id := &reports[i].Identity

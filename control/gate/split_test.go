@@ -43,7 +43,7 @@ func TestSplit(t *testing.T) {
 		"too few":                   {plan.Split{}, []sdk.Report{caller(0, 39)}, NoData, "195 were measured (want 200)"},
 		"fewer are enough":          {plan.Split{MinSamples: 100}, []sdk.Report{caller(0, 39)}, Fails, ""},
 		"nobody":                    {plan.Split{}, nil, NoData, "0 were measured"},
-		"one is behind":             {plan.Split{}, []sdk.Report{caller(100, 300), late}, NoData, "payment/blue h:1 does not say yet"},
+		"one is behind":             {plan.Split{}, []sdk.Report{caller(100, 300), late}, NoData, "payment/blue h:1 has not reported its load"},
 		"it leaves":                 {plan.Split{}, []sdk.Report{caller(100, 300), left}, Passes, ""},
 		"it carries nothing":        {plan.Split{}, []sdk.Report{caller(100, 300), idle}, Passes, ""},
 		"messages go elsewhere":     {plan.Split{}, []sdk.Report{caller(100, 300), at(sdk.Blue, 100), at(sdk.Green, 3000)}, Passes, ""},
@@ -58,7 +58,7 @@ func TestSplit(t *testing.T) {
 	}
 }
 
-// Chance alone fails no step, also where one request makes ten calls.
+// Random variation alone does not fail a step, even if one request makes ten calls.
 func TestSplitBearsChance(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	tight := plan.Split{Tolerance: 1, MinSamples: 50}

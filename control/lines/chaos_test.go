@@ -10,29 +10,30 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
-// chaos is gateways that come, go and crash while an operator releases one version after
-// the other, in a random order. It knows what runs, whoever has forgotten it.
+// chaos starts, stops and crashes gateways in random order while an operator releases several
+// versions. It keeps a list of all running units, including the units of crashed gateways.
 type chaos struct {
-	*world
+	*testCluster
 
 	random  *rand.Rand
-	running map[*line.Unit]string // the boot id of who watches over it
+	running map[*line.Unit]string // the boot id of the gateway that watches the unit
 	names   int
 	retired int
 }
 
 func TestNothingRunsOnARetiredSet(t *testing.T) {
-	retired := 0
-	for seed := range uint64(6) {
-		inWorld(t, func(t *testing.T, w *world) {
-			c := &chaos{world: w, random: rand.New(rand.NewPCG(seed, 1)), running: map[*line.Unit]string{}}
+	seeds, retired := soak.Pick(6, 100), 0
+	for seed := range uint64(seeds) {
+		inWorld(t, func(t *testing.T, w *testCluster) {
+			c := &chaos{testCluster: w, random: rand.New(rand.NewPCG(seed, 1)), running: map[*line.Unit]string{}}
 			w.lag = func() time.Duration {
 				if c.random.IntN(5) == 0 {
-					return time.Hour // lost: the poll finds it
+					return time.Hour // lost; the process finds the change at its next poll
 				}
 				return time.Duration(c.random.IntN(1500)) * time.Millisecond
 			}
@@ -45,12 +46,12 @@ func TestNothingRunsOnARetiredSet(t *testing.T) {
 			retired += c.retired
 		})
 	}
-	if retired < 6 {
-		t.Errorf("%d sets were retired in 6 runs: that tries little", retired)
+	if retired < seeds {
+		t.Errorf("%d sets were retired in %d runs: that tries little", retired, seeds)
 	}
 }
 
-// step does something, and now and then lets time pass.
+// step does one random action, and sometimes waits afterwards.
 func (c *chaos) step() {
 	live := slices.Sorted(maps.Keys(c.live))
 	switch n := c.random.IntN(20); {
@@ -77,7 +78,7 @@ func (c *chaos) step() {
 	}
 }
 
-// resume has a new gateway take up what all have left that are gone.
+// resume makes a new gateway resume the units of all gateways that are gone.
 func (c *chaos) resume(g *gateway) {
 	var pins []string
 	for u, boot := range c.running {
@@ -95,7 +96,7 @@ func (c *chaos) resume(g *gateway) {
 	}
 }
 
-// end ends units of gateways that live: the others' run on.
+// end ends up to n units of live gateways. The other units continue to run.
 func (c *chaos) end(n int) {
 	for u, boot := range c.running {
 		if c.live[boot] != nil && n > 0 {
@@ -106,8 +107,7 @@ func (c *chaos) end(n int) {
 	}
 }
 
-// release takes the next step of a release, whatever that is, and does not always wait
-// until it is followed.
+// release does the next step of a release. Sometimes it does not wait until the processes follow.
 func (c *chaos) release() {
 	ctx, lines := c.t.Context(), c.lines
 	if c.random.IntN(2) == 0 {
@@ -133,7 +133,7 @@ func (c *chaos) release() {
 	}
 }
 
-// retireAny tries to remove a set, and looks whether it was right that it could.
+// retireAny tries to retire a random set. If this succeeds, no unit may run on the set.
 func (c *chaos) retireAny() {
 	now, err := c.lines.Line(c.t.Context(), "spark")
 	if err != nil {

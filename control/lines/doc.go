@@ -1,9 +1,9 @@
-// Package lines moves lines of versions, which package sdk/line follows: it publishes their
-// documents by compare-and-set, waits until every process follows, and removes a set when
-// nothing runs on it any more.
+// Package lines changes lines, the series of version sets that package sdk/line follows. It
+// publishes their documents by compare-and-swap, waits until every process follows them, and
+// removes a version set when no unit of work runs on it any more.
 //
-// A [Step] is a pure function over the document; [Lines.Move] publishes what it makes. How
-// many units run on which set is in the reports of processes. Before its first one on a set
-// a process also notes that down ([line.Holder]): if it vanishes, its units may run on
-// elsewhere, and [Lines.Retire] does not take them for ended.
+// A [Step] is a pure function that returns the next document; [Lines.Move] publishes it. Process
+// reports contain the number of units on each set. Before its first unit on a set, a process also
+// stores a note ([line.Holder]). If the process disappears, its units may continue to run
+// elsewhere. Because of the note, [Lines.Retire] then does not assume that they have ended.
 package lines

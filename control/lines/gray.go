@@ -10,10 +10,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
-// grayFile is a [line.Gray] that is held to more than a process holds it to.
+// grayFile is a [line.Gray] with stricter checks than those of a process.
 type grayFile line.Gray
 
-// Validate implements what [sdk.ReadStrict] asks for.
+// Validate returns all errors in the rules. [sdk.ReadStrict] calls it.
 func (g *grayFile) Validate() error {
 	gray := (*line.Gray)(g)
 	if err := gray.Validate(); err != nil {
@@ -22,15 +22,17 @@ func (g *grayFile) Validate() error {
 	return gray.Channel().Review(time.Now())
 }
 
-// ParseGray reads who takes the current set first, as strictly as a publisher: errors name
-// line and field. What can never match, is never reached or has expired is an error, too.
+// ParseGray parses the rules that select the first units for the current set. It is as strict as
+// a publish. Rules that can never match, are never reached or have expired are errors, too.
+// Errors contain the line and the field.
 func ParseGray(text string) (line.Gray, error) {
 	var g grayFile
 	err := sdk.ReadStrict(text, &g)
 	return line.Gray(g), err
 }
 
-// SetGray says anew which units are the first to take the current set. Units keep theirs.
+// SetGray replaces the rules that select the first units for the current set. Units that have
+// begun keep their set.
 func (l *Lines) SetGray(ctx context.Context, name string, gray line.Gray) (*line.Line, error) {
 	if err := (*grayFile)(&gray).Validate(); err != nil {
 		return nil, err
@@ -41,7 +43,8 @@ func (l *Lines) SetGray(ctx context.Context, name string, gray line.Gray) (*line
 	return l.Move(ctx, name, setGray(gray))
 }
 
-// Chooser returns what processes choose by, with the lists that the line's rules name.
+// Chooser returns the function by which processes choose a set, with the lists that the line's
+// rules name.
 func (l *Lines) Chooser(ctx context.Context, now *line.Line) (*line.Chooser, error) {
 	var lists []*condition.List
 	for _, name := range now.Gray.Channel().Lists() {

@@ -14,21 +14,22 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
-// DataID is the document that names all lines.
+// DataID is the name of the document that lists all lines.
 const DataID = "bluegreen.lines"
 
-// Lines reads and moves lines. Its methods may be called concurrently, also by several
-// processes: who comes second gets [sdk.ErrConflict].
+// Lines reads and changes lines. Its methods are safe for concurrent use, also by several
+// processes. If two of them change a line at the same time, the second one gets
+// [sdk.ErrConflict].
 type Lines struct {
 	store *store.Store
 	cfg   config
 }
 
-// New returns the lines beside a store's channels. The store's author and note are in what
-// is published.
+// New returns the lines in the backend of a store. Published documents contain the store's author
+// and note.
 func New(s *store.Store, opts ...Option) *Lines { return &Lines{s, newConfig(s, opts)} }
 
-// names is the document [DataID].
+// names is the content of the document [DataID].
 type names struct {
 	APIVersion string   `yaml:"apiVersion"`
 	Lines      []string `yaml:"lines"`
@@ -44,7 +45,7 @@ func readNames(text string) (n names, err error) {
 	return n, err
 }
 
-// Names returns the names of all lines, in order.
+// Names returns the names of all lines, sorted.
 func (l *Lines) Names(ctx context.Context) ([]string, error) {
 	text, err := l.store.Load(ctx, DataID)
 	if err != nil {
@@ -54,7 +55,8 @@ func (l *Lines) Names(ctx context.Context) ([]string, error) {
 	return n.Lines, err
 }
 
-// Line returns a line's document. The error wraps [line.ErrNoLine] if there is none.
+// Line returns the document of a line. The error wraps [line.ErrNoLine] if the line does not
+// exist.
 func (l *Lines) Line(ctx context.Context, name string) (*line.Line, error) {
 	now, _, err := l.load(ctx, name)
 	return now, err
@@ -75,7 +77,8 @@ func (l *Lines) load(ctx context.Context, name string) (*line.Line, string, erro
 	return now, text, nil
 }
 
-// Processes returns who follows a line, and who is gone and may have left units.
+// Processes returns the processes that follow a line, and those that have disappeared and may
+// have left units. It records in the notes since when a process has been gone.
 func (l *Lines) Processes(ctx context.Context, now *line.Line) ([]Process, error) {
 	reports, err := l.store.Agents(ctx)
 	if err != nil {
@@ -84,7 +87,7 @@ func (l *Lines) Processes(ctx context.Context, now *line.Line) ([]Process, error
 	there := followers(now.Name, reports)
 	noted, err := line.Holders(ctx, l.cfg.notes, now.Name)
 	if err != nil {
-		return there, fmt.Errorf("line %s: what processes have noted: %w", now.Name, err)
+		return there, fmt.Errorf("line %s: read the recorded units: %w", now.Name, err)
 	}
 	all := there
 	for _, o := range noted {
@@ -102,13 +105,14 @@ func (l *Lines) Processes(ctx context.Context, now *line.Line) ([]Process, error
 		}
 	}
 	if err != nil {
-		return all, fmt.Errorf("line %s: who is gone is not noted: %w", now.Name, err)
+		return all, fmt.Errorf("line %s: record the vanished processes: %w", now.Name, err)
 	}
 	return all, nil
 }
 
-// Add puts a set beside the others of a line; no unit takes it before a [Swap]. A line that
-// does not exist begins with it: all units take it. The same set may be added again.
+// Add adds a version set to a line. New units do not take it before a [Swap]. If the line does
+// not exist, Add creates it with this set, and all new units take the set. A repeated call with
+// the same set has no effect.
 func (l *Lines) Add(ctx context.Context, name string, set line.Set) (*line.Line, error) {
 	if err := l.create(ctx, name, set); err != nil {
 		return nil, err
@@ -128,7 +132,7 @@ func (l *Lines) Add(ctx context.Context, name string, set line.Set) (*line.Line,
 	return l.Move(ctx, name, add(set))
 }
 
-// create makes a line if there is none.
+// create creates a line if it does not exist.
 func (l *Lines) create(ctx context.Context, name string, set line.Set) error {
 	if _, _, err := l.load(ctx, name); !errors.Is(err, line.ErrNoLine) {
 		return err
@@ -147,12 +151,12 @@ func (l *Lines) create(ctx context.Context, name string, set line.Set) error {
 	return l.publish(ctx, next, "")
 }
 
-// attempts is how often an insistent step is tried.
+// attempts limits how often Move tries a step that insists.
 const attempts = 10
 
-// Move publishes what a step makes of a line, and waits until all processes follow. The
-// error after the publish is a [*HeldError] and says who does not; the line that is
-// returned is the published one.
+// Move publishes the result of a step and waits until all processes follow. It returns the
+// published document. If processes do not follow in time, the error is a [*HeldError] that names
+// them.
 func (l *Lines) Move(ctx context.Context, name string, step Step) (*line.Line, error) {
 	sign := l.store.Sign(step.what)
 	if step.person && (sign.By == "" || sign.Note == step.what) {
@@ -179,7 +183,8 @@ func (l *Lines) Move(ctx context.Context, name string, step Step) (*line.Line, e
 	}
 }
 
-// known is the highest revision that a process follows. A step goes on without.
+// known returns the highest revision that a process follows. It returns 0 if the reports cannot
+// be read, so that a step remains possible.
 func (l *Lines) known(ctx context.Context, now *line.Line) int64 {
 	reports, err := l.store.Agents(ctx)
 	if err != nil {
@@ -192,7 +197,7 @@ func (l *Lines) warn(now *line.Line, err error) {
 	l.cfg.tell(store.Warned{Channel: "line " + now.Name, Text: err.Error()})
 }
 
-// publish puts a document in the place of what was read, and into the history.
+// publish replaces the document old with next, and adds next to the history.
 func (l *Lines) publish(ctx context.Context, next *line.Line, old string) error {
 	text, err := next.Document()
 	if err == nil {
@@ -208,10 +213,10 @@ func (l *Lines) publish(ctx context.Context, next *line.Line, old string) error 
 	return nil
 }
 
-// HistoryOf is the name under which [store.Store.History] has a line's documents.
+// HistoryOf returns the name for [store.Store.History] that selects the documents of a line.
 func HistoryOf(name string) string { return "line:" + name }
 
-// followed waits until all processes that follow the line have its document.
+// followed waits until all processes that follow the line have its current document.
 func (l *Lines) followed(ctx context.Context, now *line.Line) error {
 	began, said := time.Now(), ""
 	for {
@@ -233,7 +238,8 @@ func (l *Lines) followed(ctx context.Context, now *line.Line) error {
 	}
 }
 
-// waiting tells who holds a wait, each time it has changed.
+// waiting emits an event if the blockers of a wait have changed. It returns the text of the last
+// event.
 func (l *Lines) waiting(now *line.Line, what string, holds []store.Hold, said string) string {
 	e := store.Waiting{Channel: "line " + now.Name, Revision: now.Revision, What: what, Holds: holds}
 	if text := e.String(); text != said {
@@ -243,16 +249,16 @@ func (l *Lines) waiting(now *line.Line, what string, holds []store.Hold, said st
 	return said
 }
 
-// HeldError is a wait that was given up. It wraps a [*store.WaitError], which names who
-// holds it.
+// HeldError reports a wait that ended without success. It wraps a [*store.WaitError] with the
+// blockers.
 type HeldError struct{ wait *store.WaitError }
 
 func held(now *line.Line, what string, after time.Duration, holds []store.Hold, cause error) error {
 	return &HeldError{&store.WaitError{Channel: now.Name, What: what, Revision: now.Revision, After: after, Holds: holds, Cause: cause}}
 }
 
-// Error names what was waited for and who holds it, one a line.
+// Error returns the condition of the wait and its blockers, one per line.
 func (e *HeldError) Error() string { return "line " + strings.TrimPrefix(e.wait.Error(), "channel ") }
 
-// Unwrap returns the wait.
+// Unwrap returns the [*store.WaitError].
 func (e *HeldError) Unwrap() error { return e.wait }

@@ -16,16 +16,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
-// world is gateways that submit units, and an operator, on a fake clock.
-type world struct {
+// testCluster has gateways that submit units, and an operator, with a fake clock.
+type testCluster struct {
 	t      *testing.T
 	memory *store.Memory
 	lines  *Lines
 	live   map[string]*gateway
-	lag    func() time.Duration // of pushes; nil: none
+	lag    func() time.Duration // delay of pushes; nil: none
 }
 
-// lagging is a source whose pushes take their time.
+// lagging is a source that delays its pushes.
 type lagging struct {
 	*store.Memory
 
@@ -46,10 +46,10 @@ type gateway struct {
 	boot   string
 }
 
-func inWorld(t *testing.T, f func(t *testing.T, w *world)) {
+func inWorld(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, memory: store.NewMemory(), live: map[string]*gateway{}}
+		w := &testCluster{t: t, memory: store.NewMemory(), live: map[string]*gateway{}}
 		w.lines = w.operator("ann")
 		if _, err := w.lines.Add(t.Context(), "spark", set("a")); err != nil {
 			t.Fatal(err)
@@ -63,12 +63,11 @@ func inWorld(t *testing.T, f func(t *testing.T, w *world)) {
 	})
 }
 
-func (w *world) operator(name string, opts ...store.Option) *Lines {
+func (w *testCluster) operator(name string, opts ...store.Option) *Lines {
 	return New(store.New(w.memory, append(opts, store.WithAuthor(name))...))
 }
 
-// start starts a gateway.
-func (w *world) start(boot string) *gateway {
+func (w *testCluster) start(boot string) *gateway {
 	w.t.Helper()
 	client, err := sdk.NewClient(sdk.Identity{Service: "submit", Host: "h-" + boot, PID: 7, Boot: boot}, lagging{w.memory, w.lag},
 		sdk.WithReporter(w.memory.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
@@ -80,14 +79,14 @@ func (w *world) start(boot string) *gateway {
 	return g
 }
 
-// crash takes a gateway away without a goodbye.
-func (w *world) crash(g *gateway) {
+// crash stops a gateway without a goodbye.
+func (w *testCluster) crash(g *gateway) {
 	w.t.Helper()
 	noted, err := line.Holders(w.t.Context(), w.memory, "spark")
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.stop(g) // its goroutines must end
+	w.stop(g) // ends its goroutines
 	for _, o := range noted {
 		if o.Boot == g.boot {
 			w.note(o)
@@ -95,14 +94,14 @@ func (w *world) crash(g *gateway) {
 	}
 }
 
-func (w *world) note(o line.Holder) {
+func (w *testCluster) note(o line.Holder) {
 	w.t.Helper()
 	if err := line.EditHolder(context.Background(), w.memory, "spark", o.Boot, func(*line.Holder) *line.Holder { return &o }); err != nil {
 		w.t.Error(err)
 	}
 }
 
-func (w *world) stop(g *gateway) {
+func (w *testCluster) stop(g *gateway) {
 	w.t.Helper()
 	if err := g.client.Shutdown(context.Background()); err != nil {
 		w.t.Error(err)
@@ -110,7 +109,7 @@ func (w *world) stop(g *gateway) {
 	delete(w.live, g.boot)
 }
 
-func (w *world) begin(g *gateway) *line.Unit {
+func (w *testCluster) begin(g *gateway) *line.Unit {
 	w.t.Helper()
 	u, err := g.Begin(w.t.Context(), nil)
 	if err != nil {
@@ -119,7 +118,7 @@ func (w *world) begin(g *gateway) *line.Unit {
 	return u
 }
 
-func (w *world) move(steps ...Step) {
+func (w *testCluster) move(steps ...Step) {
 	w.t.Helper()
 	for _, s := range steps {
 		if _, err := w.lines.Move(w.t.Context(), "spark", s); err != nil {
@@ -128,14 +127,14 @@ func (w *world) move(steps ...Step) {
 	}
 }
 
-// replaced has all new units take b.
-func (w *world) replaced() {
+// replaced makes all new units take b.
+func (w *testCluster) replaced() {
 	w.t.Helper()
 	w.move(add(set("b")), Swap("b", 100))
 }
 
-// retire tries to remove a, and returns the error's text.
-func (w *world) retire(over Over) string {
+// retire tries to remove a, and returns the text of the error.
+func (w *testCluster) retire(over Over) string {
 	w.t.Helper()
 	l, err := w.lines.Retire(w.t.Context(), "spark", "a", 0, over)
 	if all, _ := w.lines.store.History(w.t.Context(), HistoryOf("spark")); err == nil && !strings.HasSuffix(all[len(all)-1].Note, over.String()) {
@@ -150,7 +149,7 @@ func (w *world) retire(over Over) string {
 	return ""
 }
 
-func (w *world) holds(over Over, words ...string) {
+func (w *testCluster) holds(over Over, words ...string) {
 	w.t.Helper()
 	got := w.retire(over)
 	for _, word := range words {
@@ -161,7 +160,7 @@ func (w *world) holds(over Over, words ...string) {
 }
 
 func TestRetireWaitsForTheLastUnit(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		g, idle := w.start("b1"), w.start("b2")
 		u := w.begin(g)
 		time.Sleep(time.Minute)
@@ -187,35 +186,35 @@ func TestRetireWaitsForTheLastUnit(t *testing.T) {
 	})
 }
 
-// What a process has left when it went is unknown until somebody takes it up or a person
-// speaks.
+// The units of a process that is gone are in an unknown state until another process resumes them
+// or an operator declares them over.
 func TestRetireAfterProcessesAreGone(t *testing.T) {
 	for _, tt := range []struct {
 		name string
-		end  func(w *world, g *gateway, u *line.Unit)
+		end  func(w *testCluster, g *gateway, u *line.Unit)
 		over Over
-		want string // "": it can be removed
+		want string // "": the set can be removed
 	}{
-		{"a goodbye after the last unit", func(w *world, g *gateway, u *line.Unit) { u.End(); w.stop(g) }, Over{}, ""},
-		{"a goodbye with a unit", func(w *world, g *gateway, _ *line.Unit) { w.stop(g) }, Over{}, "[b1] missing since"},
-		{"a crash with a unit", func(w *world, g *gateway, _ *line.Unit) { w.crash(g) }, Over{}, "may have left units on a: unknown"},
-		{"a crash after the last unit", func(w *world, g *gateway, u *line.Unit) {
+		{"a goodbye after the last unit", func(w *testCluster, g *gateway, u *line.Unit) { u.End(); w.stop(g) }, Over{}, ""},
+		{"a goodbye with a unit", func(w *testCluster, g *gateway, _ *line.Unit) { w.stop(g) }, Over{}, "[b1] missing since"},
+		{"a crash with a unit", func(w *testCluster, g *gateway, _ *line.Unit) { w.crash(g) }, Over{}, "may have left units on a: unknown"},
+		{"a crash after the last unit", func(w *testCluster, g *gateway, u *line.Unit) {
 			u.End()
 			time.Sleep(time.Minute)
 			w.crash(g)
 		}, Over{}, ""},
-		{"a crash just after the last unit", func(w *world, g *gateway, u *line.Unit) {
+		{"a crash just after the last unit", func(w *testCluster, g *gateway, u *line.Unit) {
 			w.crash(g)
-			u.End() // nobody was told
+			u.End() // after the last report
 		}, Over{}, "may have left units on a: unknown"},
-		{"another takes it up", func(w *world, g *gateway, u *line.Unit) {
+		{"another takes it up", func(w *testCluster, g *gateway, u *line.Unit) {
 			w.crash(g)
 			if _, err := w.start("b3").Resume(w.t.Context(), u.Pin()); err != nil {
 				w.t.Error(err)
 			}
 			time.Sleep(time.Minute)
 		}, Over{}, "[b3] busy with 1 units on a"},
-		{"another takes it up and ends it", func(w *world, g *gateway, u *line.Unit) {
+		{"another takes it up and ends it", func(w *testCluster, g *gateway, u *line.Unit) {
 			w.crash(g)
 			units, err := w.start("b3").Resume(w.t.Context(), u.Pin())
 			if err != nil {
@@ -224,16 +223,16 @@ func TestRetireAfterProcessesAreGone(t *testing.T) {
 			units[0].End()
 			time.Sleep(time.Minute)
 		}, Over{}, ""},
-		{"a person knows", func(w *world, g *gateway, _ *line.Unit) { w.crash(g) }, Over{Boots: []string{"b1"}}, ""},
-		{"a person is wrong about one that lives", func(*world, *gateway, *line.Unit) {}, Over{Boots: []string{"b1"}, Longest: time.Nanosecond}, "[b1] busy"},
-		{"no unit can run for so long", func(w *world, g *gateway, _ *line.Unit) {
+		{"a person knows", func(w *testCluster, g *gateway, _ *line.Unit) { w.crash(g) }, Over{Boots: []string{"b1"}}, ""},
+		{"a person is wrong about one that lives", func(*testCluster, *gateway, *line.Unit) {}, Over{Boots: []string{"b1"}, Longest: time.Nanosecond}, "[b1] busy"},
+		{"no unit can run for so long", func(w *testCluster, g *gateway, _ *line.Unit) {
 			w.crash(g)
 			w.holds(Over{Longest: time.Hour}, "[b1] missing")
 			time.Sleep(time.Hour + time.Minute)
 		}, Over{Longest: time.Hour}, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
 				w.start("b2")
 				g := w.start("b1")
 				u := w.begin(g)
@@ -247,10 +246,10 @@ func TestRetireAfterProcessesAreGone(t *testing.T) {
 	}
 }
 
-// A process that has begun a unit under the old document reports it some seconds later, but
-// has noted it down.
+// A process reports a unit that has begun under the old document only some seconds later, but it
+// has stored a note before.
 func TestRetireBeforeTheFirstReport(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		g := w.start("b1")
 		u := w.begin(g)
 		if agents, _ := w.memory.Agents(t.Context()); len(agents) != 0 {
@@ -261,7 +260,7 @@ func TestRetireBeforeTheFirstReport(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, s := range []Step{add(set("b")), Swap("b", 100)} { // at once, without the waits of an operator
+		for _, s := range []Step{add(set("b")), Swap("b", 100)} { // published without the waits of an operator
 			if l, err = s.apply(l, 0, sdk.PublishInfo{By: "ann"}); err != nil {
 				t.Fatal(err)
 			}
@@ -277,9 +276,9 @@ func TestRetireBeforeTheFirstReport(t *testing.T) {
 	})
 }
 
-// A process that has not read the newest document may still begin units on the set.
+// A process that does not have the newest document may still begin units on the set.
 func TestRetireWaitsForWhoIsBehind(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.lag = func() time.Duration { return time.Hour }
 		w.start("b1")
 		time.Sleep(time.Minute)
@@ -297,19 +296,20 @@ func TestRetireWaitsForWhoIsBehind(t *testing.T) {
 	})
 }
 
-// A process that nobody knows yet may have chosen by the old document, and note it down only
-// after the first look: there is a second one.
+// A process without a report may have chosen its set by the old document, and may store its note
+// only after the first check. So Retire checks twice.
 func TestRetireLooksTwice(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.replaced()
 		time.AfterFunc(time.Second, func() { w.note(line.Holder{Boot: "b1", Units: map[string]int64{"a": 0}}) })
 		w.holds(Over{}, "[b1] missing")
 	})
 }
 
-// Two who move a line at once: one of them wins, the other is told; an alert gets through.
+// If two operators change a line at the same time, one succeeds and the other one gets an error.
+// An alert always succeeds.
 func TestTwoOperators(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.start("b1")
 		w.move(add(set("b")), add(set("c")))
 		before, err := w.lines.Line(t.Context(), "spark")
@@ -334,7 +334,7 @@ func TestTwoOperators(t *testing.T) {
 		if err != nil || lost != 1 || now.Revision != before.Revision+1 {
 			t.Errorf("%d were told, revision %d after %d, %v", lost, now.Revision, before.Revision, err)
 		}
-		for i := range errs { // each sees the document of before the other one's publish
+		for i := range errs { // each call may read the document before the other one publishes
 			wg.Go(func() {
 				step := Zero(fmt.Sprint("alert ", i))
 				_, errs[i] = w.operator("alert").Move(t.Context(), "spark", step)
@@ -348,7 +348,7 @@ func TestTwoOperators(t *testing.T) {
 }
 
 func TestLiftTakesAPerson(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.replaced()
 		w.move(Zero("sums"))
 		if _, err := w.lines.Move(t.Context(), "spark", Lift()); !errors.Is(err, store.ErrNotAPerson) {
@@ -360,9 +360,10 @@ func TestLiftTakesAPerson(t *testing.T) {
 	})
 }
 
-// An old backup was restored: the next step is above what processes follow already.
+// After a restore from an old backup, the next step gets a higher revision than the processes
+// have.
 func TestRestoredBackup(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		g := w.start("b1")
 		time.Sleep(time.Minute)
 		backup, _ := w.memory.Load(t.Context(), line.DataID("spark"))
@@ -377,7 +378,7 @@ func TestRestoredBackup(t *testing.T) {
 }
 
 func TestUnreadableReports(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.start("b1")
 		w.replaced()
 		w.memory.SetError(errors.New("away"))

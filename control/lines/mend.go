@@ -12,8 +12,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
-// Repair publishes a line's document, or the last one of its history if that is gone or
-// cannot be read, above every revision that a process follows.
+// Repair publishes a line's document again, with a revision that is higher than any that a
+// process follows. If the document is missing or cannot be parsed, Repair takes the last valid
+// one from the history.
 func (l *Lines) Repair(ctx context.Context, name string) (*line.Line, error) {
 	now, text, err := l.load(ctx, name)
 	if err != nil && text == "" && !errors.Is(err, line.ErrNoLine) {
@@ -44,7 +45,7 @@ func (l *Lines) Repair(ctx context.Context, name string) (*line.Line, error) {
 	return next, l.followed(ctx, next)
 }
 
-// Lint finds what is wrong with the documents of lines, and with who follows them.
+// Lint finds problems in the documents of lines, and processes that do not follow them.
 func (l *Lines) Lint(ctx context.Context) (found []store.Finding, err error) {
 	names, err := l.Names(ctx)
 	if err != nil {
@@ -72,9 +73,18 @@ func (l *Lines) Lint(ctx context.Context) (found []store.Finding, err error) {
 		}
 		for _, p := range followers(name, reports) {
 			if p.Problem != "" || p.Follows != now.Revision {
-				found = append(found, store.Finding{Severity: store.Notice, Where: p.hold("", "").String(), Text: fmt.Sprintf("follows revision %d of line %s, which is at %d; %s", p.Follows, name, now.Revision, p.Problem)})
+				found = append(found, store.Finding{Severity: store.Notice, Where: p.hold("", "").String(), Text: p.outdated(now)})
 			}
 		}
 	}
 	return found, nil
+}
+
+// outdated describes which revision of the line the process follows, and its problem if it has one.
+func (p *Process) outdated(now *line.Line) string {
+	text := fmt.Sprintf("follows revision %d of line %s, which is at %d", p.Follows, now.Name, now.Revision)
+	if p.Problem != "" {
+		text += "; " + p.Problem
+	}
+	return text
 }

@@ -30,25 +30,25 @@ func newConfig(s *store.Store, opts []Option) config {
 	return c
 }
 
-// WithTimeout limits the wait for all processes to follow; the default is 2 minutes.
+// WithTimeout limits the wait for all processes to follow. The default is 2 minutes.
 func WithTimeout(d time.Duration) Option { return optionFunc(func(c *config) { c.timeout = d }) }
 
-// WithPoll sets the pause between two looks; the default is 500 ms.
+// WithPoll sets the interval between two checks during a wait. The default is 500 ms.
 func WithPoll(d time.Duration) Option { return optionFunc(func(c *config) { c.poll = d }) }
 
-// WithSettle sets how long a process may take to report for the first time; the default is
-// the bound of the random delay before reports, and 2 s.
+// WithSettle sets how long a process may take to send its first report. The default is the upper
+// limit of the random delay before reports, plus 2 s.
 func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.settle = d }) }
 
-// WithoutWaiting has each step look once where it would wait, tell what it would wait for,
-// and go on. It is for rehearsals, in which nothing is written.
+// WithoutWaiting replaces each wait of a step by one check. The step emits the blockers as an
+// event and continues. Use it for a rehearsal, in which nothing is written.
 func WithoutWaiting() Option { return optionFunc(func(c *config) { c.rehearsed, c.settle = true, 0 }) }
 
-// WithNotes sets where processes note down on which sets they have units; the default is
-// where the lines are. See [line.WithNotes].
+// WithNotes sets where processes store the notes about their units. The default is the backend of
+// the lines. See [line.WithNotes].
 func WithNotes(notes line.Notes) Option { return optionFunc(func(c *config) { c.notes = notes }) }
 
-// beside is a store as a place for notes.
+// beside stores the notes in the backend of a store.
 type beside struct{ *store.Store }
 
 // Publish implements [line.Notes].
@@ -56,6 +56,6 @@ func (b beside) Publish(ctx context.Context, dataID, content, old string) error 
 	return b.Replace(ctx, dataID, content, old)
 }
 
-// WithObserver has f told what is waited for. It is called by the goroutine of the
-// operation.
+// WithObserver sets a function that receives the events of waits. The goroutine of the operation
+// calls it.
 func WithObserver(f func(store.Event)) Option { return optionFunc(func(c *config) { c.tell = f }) }

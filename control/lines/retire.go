@@ -11,12 +11,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
-// Retire removes a set for good, once no process has units on it and none that is gone may
-// have left some, for which it waits as long as wait says. The error is a [*HeldError] that
-// names who has; nothing is removed then. over is what a person knows better, and is kept in the history.
+// Retire removes a version set permanently. First it waits until no process has units on the set,
+// and no process that has disappeared may have left some. If this takes longer than wait, Retire
+// removes nothing, and the error is a [*HeldError] that names these processes.
+//
+// over contains the operator's knowledge about units of processes that have disappeared. The
+// history records it.
 func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration, over Over) (*line.Line, error) {
 	step := retire(set)
-	began, said, quiet := time.Now(), "", "" // quiet: the document under which nothing was left at the last look
+	began, said, quiet := time.Now(), "", "" // quiet: the document for which the last check found no units
 	for {
 		now, text, err := l.load(ctx, name)
 		if err != nil {
@@ -40,7 +43,7 @@ func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration
 				return now, held(now, what, after, holds, nil)
 			}
 			rest = min(max(rest, after/20), slowPoll)
-		case quiet != text: // a process that began just before may not have reported yet
+		case quiet != text: // a process that has just begun a unit may not have reported it yet
 			quiet = text
 			if rest, err = l.settle(ctx); err != nil {
 				return now, err
@@ -58,10 +61,10 @@ func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration
 	}
 }
 
-// slowPoll is the pause between two looks after a long wait.
+// slowPoll is the longest interval between two checks during a long wait.
 const slowPoll = 10 * time.Second
 
-// settle is how long a process may take to report for the first time.
+// settle returns how long a process may take to send its first report.
 func (l *Lines) settle(ctx context.Context) (time.Duration, error) {
 	if l.cfg.settle >= 0 {
 		return l.cfg.settle, nil

@@ -10,35 +10,35 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
-// RefusedError is a step that does not fit the state that a line is in. Nothing was
+// RefusedError reports a step that does not fit the current state of a line. Nothing was
 // published.
 type RefusedError struct {
 	Line   string
 	Detail string
 }
 
-// Error names line and reason.
+// Error returns the line and the reason.
 func (e *RefusedError) Error() string { return fmt.Sprintf("line %s: %s", e.Line, e.Detail) }
 
 func refuse(l *line.Line, format string, args ...any) error {
 	return &RefusedError{l.Name, fmt.Sprintf(format, args...)}
 }
 
-// Step makes the next document of a line of the present one, or refuses. It is a pure
-// function with a name for the history.
+// Step returns the next document of a line, or an error if the step is not allowed. It is a pure
+// function with a description for the history.
 type Step struct {
 	what string
 	next func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error)
-	// person says that no program can decide it, and nobody without a reason.
+	// person means that only a person who gives a reason may decide on the step.
 	person bool
-	// insist has it made again of the new document where somebody else has published in
-	// between; what a person has decided on by the old one is not.
+	// insist means that the step is applied again to the new document after a conflict. Other
+	// steps depend on the document that the operator has seen, so they are not repeated.
 	insist bool
 }
 
-// apply makes the document that follows cur and every revision that a process knows: after
-// a restore of an old backup these may be greater. If the step changes nothing it returns
-// cur.
+// apply returns the result of the step, or cur if the step changes nothing. The new revision is
+// higher than that of cur and than known, the highest one that a process follows. After a restore
+// from an old backup, known may be the higher one.
 func (s Step) apply(cur *line.Line, known int64, sign sdk.PublishInfo) (*line.Line, error) {
 	next, err := s.next(cur, sign)
 	if err != nil || next == cur {
@@ -57,12 +57,12 @@ func (s Step) apply(cur *line.Line, known int64, sign sdk.PublishInfo) (*line.Li
 	return next, next.Validate()
 }
 
-// first is the line that a set begins: all units take it.
+// first returns a new line with one set, which all units take.
 func first(name string, set line.Set) *line.Line {
 	return &line.Line{APIVersion: sdk.APIVersion, Name: name, Current: set.Name, Percent: 100, Sets: []line.Set{set}}
 }
 
-// add puts a set beside the others.
+// add adds a set that no unit takes yet.
 func add(set line.Set) Step {
 	return Step{what: "add " + set.Name, next: func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error) {
 		if there := cur.Set(set.Name); there != nil {
@@ -81,8 +81,8 @@ func add(set line.Set) Step {
 	}}
 }
 
-// Swap makes a set the current one, for a percentage of new units. What all units took
-// until then is the previous one.
+// Swap makes a set the current one, for a percentage of new units. The set that all units took
+// before becomes the previous one.
 func Swap(set string, percent float64) Step {
 	return Step{what: fmt.Sprintf("swap to %s, %v %%", set, percent), next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		serving := cur.Current
@@ -107,7 +107,7 @@ func Swap(set string, percent float64) Step {
 	}}
 }
 
-// Percent gives the current set to another percentage of new units.
+// Percent changes the percentage of new units that take the current set.
 func Percent(percent float64) Step {
 	return Step{what: fmt.Sprintf("%v %%", percent), next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		switch {
@@ -125,9 +125,9 @@ func Percent(percent float64) Step {
 	}}
 }
 
-// Rollback makes the previous set the current one, for all new units. There is no previous
-// set then: what came before it is not known to be good, and who says rollback twice must
-// not come back to the fault.
+// Rollback makes the previous set the current one, for all new units. Afterwards there is no
+// previous set, because an older one is not known to be good, and a repeated rollback must not
+// bring the fault back.
 func Rollback() Step {
 	return Step{what: "rollback", next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		if cur.Previous == "" {
@@ -139,8 +139,8 @@ func Rollback() Step {
 	}}
 }
 
-// Zero takes the current set from all new units, and keeps it from them until [Lift]. It
-// may be said again.
+// Zero makes all new units take the previous set, and keeps the current one at 0 % until [Lift].
+// A repeated Zero changes nothing.
 func Zero(why string) Step {
 	return Step{what: "zero", insist: true, next: func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error) {
 		if cur.Zero != nil {
@@ -155,7 +155,7 @@ func Zero(why string) Step {
 	}}
 }
 
-// Lift ends a [Zero]. It gives no unit another set. Only a person can say it, with a note:
+// Lift ends a [Zero]. It does not change the percentage. Only a person can call it, with a note:
 // see [store.WithNote].
 func Lift() Step {
 	return Step{what: "lift", person: true, next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
@@ -168,7 +168,7 @@ func Lift() Step {
 	}}
 }
 
-// setGray says anew which units are the first to take the current set.
+// setGray replaces the rules that select the first units for the current set.
 func setGray(gray line.Gray) Step {
 	return Step{what: "gray rules", next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		if reflect.DeepEqual(gray, cur.Gray) {
@@ -180,11 +180,11 @@ func setGray(gray line.Gray) Step {
 	}}
 }
 
-// maxRetired is how many names of retired sets are kept.
+// maxRetired limits the number of names of retired sets that a document keeps.
 const maxRetired = 200
 
-// retire takes a set away for good. No new unit may take it; whether old ones are left is
-// for the caller to know.
+// retire removes a set permanently. It returns an error if new units may take the set. The caller
+// must check that no unit still runs on it.
 func retire(set string) Step {
 	return Step{what: "retire " + set, next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		switch {

@@ -16,7 +16,7 @@ func set(name string) line.Set {
 	return line.Set{Name: name, Values: map[string]string{"home": "/opt/" + name}}
 }
 
-// after applies steps to a line that begins with the set a; the last one's result counts.
+// after applies steps to a line that begins with set a. It returns the result of the last one.
 func after(t *testing.T, steps ...Step) (*line.Line, error) {
 	t.Helper()
 	l, sign := first("spark", set("a")), sdk.PublishInfo{By: "ann"}
@@ -34,7 +34,8 @@ func after(t *testing.T, steps ...Step) (*line.Line, error) {
 	return l, nil
 }
 
-// short is a line in one word: the sets with what they take, the closed ones in brackets.
+// short describes a line in one line of text: its sets with their percentages, and the closed
+// ones in brackets.
 func short(l *line.Line) string {
 	var parts []string
 	for _, s := range l.Sets {
@@ -54,7 +55,7 @@ func TestSteps(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
 		steps []Step
-		want  string // or the error
+		want  string // the line or the error
 	}{
 		{"a new set waits", []Step{b}, "2 a|: a=100 (b since 2)"},
 		{"the same set again", []Step{a}, "1 a|: a=100"},
@@ -101,8 +102,8 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-// After a backup was restored, a step comes above all that processes know, and what they
-// followed in between proves nothing of a closed set.
+// After a restore from an old backup, a step gets a higher revision than all processes have. The
+// earlier revisions in between do not prove that a set is closed.
 func TestStepAboveWhatIsKnown(t *testing.T) {
 	l, err := after(t, add(set("b")), Swap("b", 100))
 	if err != nil {
@@ -114,8 +115,8 @@ func TestStepAboveWhatIsKnown(t *testing.T) {
 	}
 }
 
-// Whatever is done in whatever order: the document stays valid, one or two sets are taken,
-// a step that is refused changes nothing, and no set is removed that units take.
+// After any sequence of steps, the document is valid and each unit has a set. A refused step
+// changes nothing. No step removes a set that new units take.
 func TestStepsInAnyOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := first("spark", set("a"))

@@ -12,19 +12,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
-// Process is one that follows a line, or that is gone and may have left units.
+// Process follows a line, or has disappeared and may have left units.
 type Process struct {
 	Service string           `json:"service"`
 	Host    string           `json:"host,omitempty"`
 	PID     int              `json:"pid,omitempty"`
 	Boot    string           `json:"boot"`
-	Follows int64            `json:"follows,omitempty"` // revision
+	Follows int64            `json:"follows,omitempty"` // the revision that the process has
 	Problem string           `json:"problem,omitempty"`
-	Units   map[string]int64 `json:"units,omitempty"` // by set; of one that is gone: at least
-	Gone    time.Time        `json:"gone,omitzero"`   // when it was missed first
+	Units   map[string]int64 `json:"units,omitempty"` // by set; for a process that is gone, the least number
+	Gone    time.Time        `json:"gone,omitzero"`   // when the process was first found missing
 }
 
-// followers are the processes that report that they follow the line.
+// followers returns the processes that report the line.
 func followers(name string, reports []sdk.Report) (all []Process) {
 	for i := range reports {
 		id := reports[i].Identity
@@ -42,7 +42,7 @@ func followers(name string, reports []sdk.Report) (all []Process) {
 	return all
 }
 
-// highest is the highest revision that one of them follows.
+// highest returns the highest revision that one of the processes follows.
 func highest(all []Process) (revision int64) {
 	for i := range all {
 		revision = max(revision, all[i].Follows)
@@ -50,17 +50,17 @@ func highest(all []Process) (revision int64) {
 	return revision
 }
 
-// Over is what a person knows of units whose processes are gone.
+// Over contains the operator's knowledge about units of processes that have disappeared.
 type Over struct {
-	Boots   []string      // nothing runs any more that these processes have begun
-	Longest time.Duration // no unit runs longer than this; 0: not known
+	Boots   []string      // boot ids of processes without any unit that still runs
+	Longest time.Duration // the longest run time of a unit; 0: unknown
 }
 
 func (o *Over) covers(p *Process, now time.Time) bool {
 	return !p.Gone.IsZero() && (slices.Contains(o.Boots, p.Boot) || o.Longest > 0 && now.Sub(p.Gone) > o.Longest)
 }
 
-// String is for the history.
+// String returns a text for the history.
 func (o *Over) String() string {
 	text := ""
 	if len(o.Boots) > 0 {
@@ -72,8 +72,8 @@ func (o *Over) String() string {
 	return text
 }
 
-// miss is what there is to note of a process: since when it is gone; nothing if its sets
-// are gone as well.
+// miss returns the updated note of a process, with the time since when it is gone. It returns nil
+// if the line has none of the sets in the note any more.
 func miss(o line.Holder, l *line.Line, there []Process, now time.Time) *line.Holder {
 	if slices.ContainsFunc(there, func(p Process) bool { return p.Boot == o.Boot }) {
 		o.Gone = time.Time{}
@@ -88,7 +88,7 @@ func miss(o line.Holder, l *line.Line, there []Process, now time.Time) *line.Hol
 	return &o
 }
 
-// behind lists who does not follow the document yet.
+// behind returns the processes that do not follow the document yet.
 func behind(all []Process, l *line.Line) (holds []store.Hold) {
 	for i := range all {
 		if p := &all[i]; p.Gone.IsZero() && p.Follows < l.Revision {
@@ -102,7 +102,7 @@ func behind(all []Process, l *line.Line) (holds []store.Hold) {
 	return holds
 }
 
-// holding lists who keeps a set from being removed.
+// holding returns the processes that prevent the removal of a set.
 func holding(all []Process, l *line.Line, set string) []store.Hold {
 	holds := behind(all, l)
 	for i := range all {
@@ -112,7 +112,7 @@ func holding(all []Process, l *line.Line, set string) []store.Hold {
 		case p.Gone.IsZero() && units > 0:
 			holds = append(holds, p.hold(store.Busy, fmt.Sprintf("with %d units on %s", units, set)))
 		case !p.Gone.IsZero() && held:
-			holds = append(holds, p.hold(store.Missing, fmt.Sprintf("since %s, and may have left units on %s: unknown until another process takes them up or somebody says that they are over",
+			holds = append(holds, p.hold(store.Missing, fmt.Sprintf("since %s, and may have left units on %s: unknown until another process takes them over or you declare them ended",
 				p.Gone.Format(time.RFC3339), set)))
 		}
 	}

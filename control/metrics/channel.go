@@ -20,7 +20,7 @@ var (
 	}
 )
 
-// processes counts who reports, and who has a problem.
+// processes counts the processes that report, and those that report a problem.
 func (b *batch) processes(reports []sdk.Report) {
 	type group struct {
 		service string
@@ -40,7 +40,7 @@ func (b *batch) processes(reports []sdk.Report) {
 	}
 }
 
-// channel shows a channel.
+// channel adds the metrics of a channel.
 func (b *batch) channel(c *channel, reports []sdk.Report) {
 	b.flag(readable, c.status != nil, c.name)
 	if c.status == nil {
@@ -62,7 +62,8 @@ func (b *batch) channel(c *channel, reports []sdk.Report) {
 	}
 }
 
-// following shows who follows the channel's rules, and what holds.
+// following counts the processes that follow the channel's rules, and the blockers of its next
+// step.
 func (b *batch) following(st *store.Status) {
 	type group struct {
 		service   string
@@ -100,7 +101,7 @@ func (b *batch) following(st *store.Status) {
 	}
 }
 
-// colors shows what each colour is to get, and has.
+// colors adds the share, the stage and the load of each colour.
 func (b *batch) colors(ch *sdk.Channel, reports []sdk.Report) {
 	var flight sdk.PerColor[int64]
 	var drawn sdk.PerColor[float64]
@@ -133,7 +134,7 @@ func (b *batch) colors(ch *sdk.Channel, reports []sdk.Report) {
 	}
 }
 
-// release shows how far a release is.
+// release adds the progress of a release.
 func (b *batch) release(r *run.Record) {
 	step, steps := r.Step(), r.Machine().Steps(r.State)
 	b.add(releaseInfo, 1, r.Channel, r.Release(), string(step.Phase), step.String())

@@ -1,7 +1,7 @@
-// Package metrics shows channels and releases to Prometheus, as an operator sees
-// them: from the documents in Nacos and from what processes report there.
+// Package metrics exports the state of channels and releases to Prometheus. It reads the documents
+// in Nacos and the reports of the processes there.
 //
-// An [Exporter] is an http.Handler for /metrics. It asks Nacos when it is scraped, at
-// most every five seconds however many scrape it; in between it costs nothing. What
-// the services measure themselves is in package tracing.
+// An [Exporter] is an [net/http.Handler] for /metrics. It reads Nacos during a scrape, at most once
+// every five seconds for any number of scrapes. Between scrapes it does nothing. The metrics that
+// the services measure themselves are in package tracing.
 package metrics

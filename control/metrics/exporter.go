@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 )
 
-// Option changes how an [Exporter] works.
+// Option configures an [Exporter].
 type Option interface{ apply(*config) }
 
 type optionFunc func(*config)
@@ -26,38 +26,40 @@ type config struct {
 	collectors []prometheus.Collector
 }
 
-// WithEvery sets how long one reading of Nacos serves all scrapes; the default is 5 s.
+// WithEvery sets how long the result of one reading of Nacos is reused for further scrapes. The
+// default is 5 s.
 func WithEvery(d time.Duration) Option { return optionFunc(func(c *config) { c.every = d }) }
 
-// WithLimit sets how long a reading may take; the default is 5 s, half of what
-// Prometheus waits for a scrape.
+// WithLimit sets the timeout of a reading. The default is 5 s, half of Prometheus' default timeout
+// of a scrape.
 func WithLimit(d time.Duration) Option { return optionFunc(func(c *config) { c.limit = d }) }
 
-// WithStore sets how channels are judged, such as by [store.WithReplicas].
+// WithStore sets options of the store that determines the status of channels, such as
+// [store.WithReplicas].
 func WithStore(opts ...store.Option) Option {
 	return optionFunc(func(c *config) { c.store = append(c.store, opts...) })
 }
 
-// WithCollectors shows further metrics beside these.
+// WithCollectors adds the metrics of other collectors.
 func WithCollectors(cs ...prometheus.Collector) Option {
 	return optionFunc(func(c *config) { c.collectors = append(c.collectors, cs...) })
 }
 
-// Exporter serves the metrics of all channels. Its methods may be called
-// concurrently. Create one with [New]; there is nothing to close.
+// Exporter serves the metrics of all channels. Its methods are safe for concurrent use. Create one
+// with [New]; it needs no Close.
 type Exporter struct {
 	backend store.Backend
 	cfg     config
 	handler http.Handler
 
-	mu     sync.Mutex // held while Nacos is read: others wait for that reading
+	mu     sync.Mutex // held while Nacos is read, so that concurrent scrapes wait for that reading
 	at     time.Time
 	last   []prometheus.Metric
 	starts tally
 }
 
-// New returns an exporter of what the backend has. The error says which two
-// collectors have a metric of the same name.
+// New returns an exporter for the channels in the backend. It returns an error if two collectors
+// have a metric with the same name.
 func New(backend store.Backend, opts ...Option) (*Exporter, error) {
 	e := &Exporter{backend: backend, cfg: config{every: 5 * time.Second, limit: 5 * time.Second}, starts: newTally()}
 	for _, o := range opts {
@@ -73,8 +75,7 @@ func New(backend store.Backend, opts ...Option) (*Exporter, error) {
 	return e, nil
 }
 
-// ServeHTTP serves the metrics. Where Nacos does not answer they say so, by
-// bluegreen_nacos_up.
+// ServeHTTP serves the metrics. If Nacos is unavailable, bluegreen_nacos_up is 0.
 func (e *Exporter) ServeHTTP(w http.ResponseWriter, r *http.Request) { e.handler.ServeHTTP(w, r) }
 
 // Describe implements prometheus.Collector.
@@ -91,7 +92,7 @@ func (e *Exporter) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// metrics returns those of the last reading, or makes a new one.
+// metrics returns the metrics of the last reading. If that is too old, it reads Nacos again.
 func (e *Exporter) metrics() []prometheus.Metric {
 	e.mu.Lock()
 	defer e.mu.Unlock()

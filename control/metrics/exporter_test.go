@@ -17,7 +17,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/metertest"
+	"github.com/bluegreen-go/bluegreen/internal/test/metertest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -32,24 +32,24 @@ ramp: {steps: [50]}
 balance: {steps: [25]}
 `
 
-// estate is a memory with processes at it, and a count of what is read.
-type estate struct {
+// fakeBackend is a backend in memory with processes. It counts the reads of reports.
+type fakeBackend struct {
 	*store.Memory
 	t       *testing.T
 	clients map[string]*sdk.Client
 	reads   atomic.Int32
 }
 
-func (w *estate) Agents(ctx context.Context) ([]sdk.Report, error) {
+func (w *fakeBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 	w.reads.Add(1)
 	return w.Memory.Agents(ctx)
 }
 
 // inEstate runs f on a fake clock, with two services in a channel and a gateway.
-func inEstate(t *testing.T, f func(t *testing.T, w *estate)) {
+func inEstate(t *testing.T, f func(t *testing.T, w *fakeBackend)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &estate{Memory: store.NewMemory(), t: t, clients: map[string]*sdk.Client{}}
+		w := &fakeBackend{Memory: store.NewMemory(), t: t, clients: map[string]*sdk.Client{}}
 		for _, name := range []string{"order/blue", "order/green", "payment/blue", "payment/green", "gateway/"} {
 			service, color, _ := strings.Cut(name, "/")
 			id := sdk.Identity{Service: service, Host: "h", PID: 1, Boot: name, Start: time.Now()}
@@ -71,7 +71,7 @@ func inEstate(t *testing.T, f func(t *testing.T, w *estate)) {
 	})
 }
 
-func (w *estate) exporter(opts ...Option) *Exporter {
+func (w *fakeBackend) exporter(opts ...Option) *Exporter {
 	w.t.Helper()
 	e, err := New(w, opts...)
 	if err != nil {
@@ -90,7 +90,7 @@ func scrape(t *testing.T, e *Exporter) string {
 	return rec.Body.String()
 }
 
-// want checks that each line is there.
+// want checks that the text contains each line.
 func want(t *testing.T, text string, lines ...string) {
 	t.Helper()
 	for _, l := range lines {
@@ -108,7 +108,7 @@ func want(t *testing.T, text string, lines ...string) {
 }
 
 func TestRelease(t *testing.T) {
-	inEstate(t, func(t *testing.T, w *estate) {
+	inEstate(t, func(t *testing.T, w *fakeBackend) {
 		e := w.exporter()
 		want(t, scrape(t, e), `nacos_up 1`, `channel_active{channel="checkout"} 0`, `channel_revision{channel="checkout"} 1`)
 
@@ -147,7 +147,7 @@ func TestRelease(t *testing.T) {
 }
 
 func TestCertificate(t *testing.T) {
-	inEstate(t, func(t *testing.T, w *estate) {
+	inEstate(t, func(t *testing.T, w *fakeBackend) {
 		s := store.New(w)
 		if _, err := s.Activate(t.Context(), "checkout", sdk.Release{ID: "r1"}); err != nil {
 			t.Fatal(err)
@@ -167,7 +167,7 @@ func TestCertificate(t *testing.T) {
 	})
 }
 
-// spark is a part that follows a line.
+// spark is a part of a client that reports a version set.
 type spark sdk.LineReport
 
 func (spark) Behind(*sdk.Channel) []string { return nil }
@@ -175,7 +175,7 @@ func (spark) Behind(*sdk.Channel) []string { return nil }
 func (s spark) Lines() []sdk.LineReport { return []sdk.LineReport{sdk.LineReport(s)} }
 
 func TestLines(t *testing.T) {
-	inEstate(t, func(t *testing.T, w *estate) {
+	inEstate(t, func(t *testing.T, w *fakeBackend) {
 		units := []sdk.Units{{Set: "3.4.2", Count: 2}, {Set: "3.5.1", Count: 1}}
 		w.clients["order/blue"].AddPart("line spark", spark{Line: "spark", Revision: 7, Open: units})
 		w.clients["order/green"].AddPart("line spark", spark{Line: "spark", Revision: 7, Open: units[:1], Problem: "no notes"})
@@ -185,9 +185,9 @@ func TestLines(t *testing.T) {
 	})
 }
 
-// Any number of scrapes is one reading, and a process that does not answer is a metric.
+// Several scrapes share one reading. If Nacos or a channel cannot be read, a metric shows it.
 func TestReadings(t *testing.T) {
-	inEstate(t, func(t *testing.T, w *estate) {
+	inEstate(t, func(t *testing.T, w *fakeBackend) {
 		e := w.exporter(WithEvery(10 * time.Second))
 		w.reads.Store(0)
 		for range 9 {
@@ -221,7 +221,7 @@ func TestDocumented(t *testing.T) {
 	metertest.Documented(t, e, "../../docs/metrics.md", "Channels and releases")
 }
 
-// A counter never goes back, whatever becomes of the processes.
+// The counter never decreases when processes stop, start or report late.
 func TestTally(t *testing.T) {
 	now, tl := time.Unix(0, 0), newTally()
 	said := func(boot string, n int64) sdk.Report {
@@ -234,9 +234,9 @@ func TestTally(t *testing.T) {
 	}{
 		{0, []sdk.Report{said("x", 10), said("y", 5)}, 15},
 		{time.Second, []sdk.Report{said("x", 12)}, 17},
-		{time.Second, []sdk.Report{said("x", 12), said("y", 7)}, 19},           // back again
+		{time.Second, []sdk.Report{said("x", 12), said("y", 7)}, 19},           // reports again
 		{2 * time.Hour, []sdk.Report{{Identity: sdk.Identity{Boot: "x"}}}, 19}, // the channel was idle
-		{2 * time.Hour, []sdk.Report{said("x", 13), said("z", 1)}, 21},         // a new one
+		{2 * time.Hour, []sdk.Report{said("x", 13), said("z", 1)}, 21},         // a new process
 		{time.Second, []sdk.Report{said("x", 11)}, 21},                         // an old report
 		{time.Second, []sdk.Report{said("x", 14)}, 22},
 	} {

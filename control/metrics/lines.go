@@ -2,7 +2,7 @@ package metrics
 
 import "github.com/bluegreen-go/bluegreen/sdk"
 
-// lines shows what runs on the sets of each line, see package sdk/line.
+// lines adds the processes and open units of each line of version sets, see package sdk/line.
 func (b *batch) lines(reports []sdk.Report) {
 	type group struct{ line, service string }
 	type set struct{ line, name string }

@@ -9,21 +9,22 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// view is what one reading has found.
+// view is the result of one reading.
 type view struct {
 	reports  []sdk.Report
-	partial  bool // not all reports could be read
+	partial  bool // some reports could not be read
 	channels []channel
 }
 
 // channel is a channel with its release.
 type channel struct {
 	name    string
-	status  *store.Status // nil: it cannot be read
-	release *run.Record   // nil: there never was one
+	status  *store.Status // nil: cannot be read
+	release *run.Record   // nil: the channel never had one
 }
 
-// look reads everything once. A channel that cannot be read does not hide the others.
+// look reads all channels, releases and reports once. A channel that cannot be read does not affect
+// the others.
 func look(ctx context.Context, backend store.Backend, opts []store.Option) (*view, error) {
 	s := store.New(&once{Backend: backend, docs: map[string]string{}}, opts...)
 	names, err := s.Channels(ctx)
@@ -54,7 +55,8 @@ func look(ctx context.Context, backend store.Backend, opts []store.Option) (*vie
 	return v, nil
 }
 
-// once is a backend that is asked for everything once. It is used by one goroutine.
+// once is a backend that reads each document and the reports only once. It is not safe for
+// concurrent use.
 type once struct {
 	store.Backend
 	docs    map[string]string
@@ -75,8 +77,8 @@ func (o *once) Load(ctx context.Context, dataID string) (string, error) {
 	return text, err
 }
 
-// Publish implements [store.Backend]: a certificate that does not hold is revoked by
-// whoever sees it first.
+// Publish implements [store.Backend]. Reading a channel can publish, because the first reader of an
+// invalid certificate revokes it.
 func (o *once) Publish(ctx context.Context, dataID, content, old string) error {
 	delete(o.docs, dataID)
 	return o.Backend.Publish(ctx, dataID, content, old)

@@ -8,13 +8,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// metric is one name with its labels.
+// metric is the description and the type of a metric.
 type metric struct {
 	desc *prometheus.Desc
 	kind prometheus.ValueType
 }
 
-// all are the metrics of this package.
+// all lists the metrics of this package.
 var all []metric
 
 func gauge(name, help string, labels ...string) metric {
@@ -31,7 +31,7 @@ func define(name, help string, kind prometheus.ValueType, labels []string) metri
 	return m
 }
 
-// docs/metrics.md says more of each, and is held to this list.
+// docs/metrics.md describes each metric. A test checks that it matches this list.
 var (
 	nacosUp         = gauge("nacos_up", "Whether Nacos answered at the last reading; 0: there is nothing else here.")
 	readingSeconds  = gauge("nacos_reading_duration_seconds", "How long the last reading took.")
@@ -47,7 +47,7 @@ var (
 	stage        = gauge("channel_stage", "1 for the stage that a colour is at.", "channel", "color", "stage")
 	converged    = gauge("channel_processes", "Processes of the channel's services, by whether they follow its rules.", "channel", "service", "color", "converged")
 	outside      = gauge("channel_outside_processes", "Processes of other services, which may call the channel's, by whether they follow its rules.", "channel", "converged")
-	holds        = gauge("channel_holds", "What a step of a release would wait for now, by kind.", "channel", "kind")
+	holds        = gauge("channel_holds", "Blockers of the present step of a release, by kind.", "channel", "kind")
 	inFlight     = gauge("channel_requests_in_flight", "Requests under way, as processes have last reported.", "channel", "color")
 	startedTotal = counter("channel_requests_started_total", "Requests started, in all processes that carry them, as last reported.", "channel", "color")
 	undrained    = gauge("channel_undrained", "Consumer groups (mq) and jobs (job) that processes of a colour run, or may run.", "channel", "color", "kind")
@@ -68,12 +68,12 @@ var (
 	lineUnits     = gauge("line_units", "Units under way on a set of a line, as processes have last reported.", "line", "set")
 )
 
-// batch is what a reading yields.
+// batch collects the metrics of a reading.
 type batch []prometheus.Metric
 
 func (b *batch) add(m metric, value float64, labels ...string) {
 	for i := range labels {
-		labels[i] = strings.ToValidUTF8(labels[i], "?") // they come from documents and reports
+		labels[i] = strings.ToValidUTF8(labels[i], "?") // labels come from documents and reports, which may contain invalid UTF-8
 	}
 	*b = append(*b, prometheus.MustNewConstMetric(m.desc, m.kind, value, labels...))
 }
@@ -86,7 +86,7 @@ func (b *batch) flag(m metric, on bool, labels ...string) {
 	b.add(m, value, labels...)
 }
 
-// oneOf sets the metric to 1 for the value that holds, and to 0 for the others.
+// oneOf sets the metric to 1 for the present value, and to 0 for the other values.
 func (b *batch) oneOf(m metric, is string, values []string, labels ...string) {
 	for _, v := range values {
 		b.flag(m, v == is, append(slices.Clip(labels), v)...)

@@ -9,10 +9,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// tally adds up what processes have started. Each counts in its own life only; the
-// sum never goes back, as a counter must not.
+// tally sums the requests that all processes have started. The counter of a process begins at 0
+// when the process starts, but the sum never decreases.
 type tally struct {
-	lives map[string]*life // by boot id
+	lives map[string]*life // by boot ID
 	total map[key]int64
 }
 
@@ -21,7 +21,7 @@ type key struct {
 	color   sdk.Color
 }
 
-// life is what one process has said so far.
+// life contains the last counters of one process.
 type life struct {
 	starts map[key]int64
 	last   time.Time
@@ -29,7 +29,8 @@ type life struct {
 
 func newTally() tally { return tally{map[string]*life{}, map[key]int64{}} }
 
-// remembered is how long a process may be away and go on where it was.
+// remembered is how long the counters of a process are kept after its last report. If it reports
+// again within this time, counting continues from them.
 const remembered = time.Hour
 
 func (t *tally) add(b *batch, reports []sdk.Report, now time.Time) {

@@ -1,11 +1,11 @@
-// Package notify tells others of a release by HTTP: a POST with JSON per event, to
-// each URL that the plan names.
+// Package notify sends the events of a release to HTTP servers. Each event is a POST request with
+// JSON to each URL in the plan.
 //
-// It never holds up or fails a release: [Sender.Send] puts the message into a
-// queue and returns; a goroutine per URL sends in order and tries again where that
-// may help. What cannot be sent in the end is reported and dropped.
+// It never delays or fails a release. [Sender.Send] puts the message into a queue and returns. One
+// goroutine per URL sends the messages in order, and retries where that may help. A message that
+// still cannot be sent is reported and dropped.
 //
-// A message may come twice, after a runner has died; its ID is the same then. With
-// a secret it carries the headers Bluegreen-Timestamp and Bluegreen-Signature,
-// which [Verify] checks.
+// A receiver can get a message twice after a runner has died. Both have the same ID. If a secret is
+// configured, requests have the headers Bluegreen-Timestamp and Bluegreen-Signature, which [Verify]
+// checks.
 package notify

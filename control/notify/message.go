@@ -13,36 +13,36 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-// The headers of what is sent.
+// The headers of a request.
 const (
-	HeaderID        = "Bluegreen-Id"        // of the message
-	HeaderEvent     = "Bluegreen-Event"     // as in the message
-	HeaderTimestamp = "Bluegreen-Timestamp" // Unix seconds at which it was signed
+	HeaderID        = "Bluegreen-Id"        // the message's ID
+	HeaderEvent     = "Bluegreen-Event"     // the message's event
+	HeaderTimestamp = "Bluegreen-Timestamp" // Unix time in seconds of the signature
 	HeaderSignature = "Bluegreen-Signature" // sha256=HEX
 )
 
-// Message is what is sent.
+// Message is the body of a request.
 type Message struct {
 	APIVersion string     `json:"apiVersion"`
-	ID         string     `json:"id"` // the same when it is sent again
+	ID         string     `json:"id"` // the same if it is sent again
 	Event      plan.Event `json:"event"`
 	Channel    string     `json:"channel"`
 	Release    string     `json:"release"`
-	Stage      string     `json:"stage,omitempty"` // of the plan, if it has several
-	At         time.Time  `json:"at"`              // of the event
-	By         string     `json:"by"`              // who has caused it
-	Step       string     `json:"step,omitempty"`  // for people, as `bluegreen plan` shows it
+	Stage      string     `json:"stage,omitempty"` // of the plan, if it has stages
+	At         time.Time  `json:"at"`              // time of the event
+	By         string     `json:"by"`              // the author of the change
+	Step       string     `json:"step,omitempty"`  // as `bluegreen plan` shows it
 	Status     string     `json:"status"`          // of the release, after the event
 	Why        string     `json:"why,omitempty"`
-	Note       string     `json:"note,omitempty"` // the plan's
-	Text       string     `json:"text"`           // all of it in one line for people
+	Note       string     `json:"note,omitempty"` // from the plan
+	Text       string     `json:"text"`           // a summary in one line
 }
 
 // ErrSignature is wrapped by the errors of [Verify].
 var ErrSignature = errors.New("the signature does not hold")
 
-// sign returns the signature of a body that is sent at a time: the HMAC with
-// SHA-256 over the timestamp, a dot and the body.
+// sign returns the signature of a body that is sent at a time. It is the HMAC-SHA256 of the
+// timestamp, a dot and the body.
 func sign(secret, timestamp string, body []byte) string {
 	h := hmac.New(sha256.New, []byte(secret))
 	h.Write([]byte(timestamp + "."))
@@ -50,9 +50,9 @@ func sign(secret, timestamp string, body []byte) string {
 	return "sha256=" + hex.EncodeToString(h.Sum(nil))
 }
 
-// Verify checks the signature of a request whose body was read, for those who
-// receive messages. It refuses what was signed longer than maxAge ago, so that what
-// somebody has recorded cannot be sent again later. The error wraps [ErrSignature].
+// Verify checks the signature of a received request with its complete body. It rejects a request if
+// the time of the signature differs from now by more than maxAge, so that a recorded request cannot
+// be replayed later. The error wraps [ErrSignature].
 func Verify(secret string, header http.Header, body []byte, now time.Time, maxAge time.Duration) error {
 	stamp := header.Get(HeaderTimestamp)
 	seconds, err := strconv.ParseInt(stamp, 10, 64)

@@ -18,22 +18,22 @@ import (
 
 // The limits of a [Sender].
 const (
-	// QueueSize is how many messages wait for one URL; more are dropped, the newest
-	// first, since those who wait are told in order.
+	// QueueSize is the number of messages that can wait for one URL. If the queue is full, new
+	// messages are dropped, because each URL gets its messages in order.
 	QueueSize = 256
-	// Attempts is how often a message is tried.
+	// Attempts is the maximum number of attempts for a message.
 	Attempts = 6
-	// RequestLimit bounds one attempt.
+	// RequestLimit is the timeout of one attempt.
 	RequestLimit = 5 * time.Second
-	// firstPause is between the first two attempts; it doubles up to maxPause.
+	// firstPause is the time between the first two attempts. It doubles up to maxPause.
 	firstPause = time.Second
 	maxPause   = 30 * time.Second
-	// maxAnswer is how much of an answer is read.
+	// maxAnswer is the number of bytes of a response that are read.
 	maxAnswer = 64 << 10
 )
 
-// Sender sends messages to all who are to be told. Its methods may be called
-// concurrently. Create one with [Open].
+// Sender sends messages to all receivers in a plan. Its methods are safe for concurrent use. Create
+// one with [Open].
 type Sender struct {
 	client *http.Client
 	failed func(m Message, host string, err error)
@@ -60,21 +60,21 @@ type optionFunc func(*Sender)
 
 func (f optionFunc) apply(s *Sender) { f(s) }
 
-// WithTransport replaces a copy of [http.DefaultTransport].
+// WithTransport sets the transport for requests. The default is a copy of [http.DefaultTransport].
 func WithTransport(t http.RoundTripper) Option {
 	return optionFunc(func(s *Sender) { s.client.Transport = t })
 }
 
-// WithFailed sets a function that is called with each message that could not be
-// sent, by the goroutine that has tried. The host stands for the URL, whose path
-// often is a secret.
+// WithFailed sets a function that is called with each message that could not be sent. Calls can be
+// concurrent. The function gets the host instead of the URL, because the path of the URL is often
+// secret.
 func WithFailed(f func(m Message, host string, err error)) Option {
 	return optionFunc(func(s *Sender) { s.failed = f })
 }
 
-// Open starts a sender. The lookup finds environment variables, as [os.LookupEnv]
-// does; an error names each that is not set, and the sender then tells all but
-// those who need them: nothing is sent unsigned that should be signed.
+// Open starts a sender. lookup returns the value of an environment variable, like [os.LookupEnv].
+// If variables are not set, the error names them, and the sender omits the receivers that need
+// them. Therefore no message is sent unsigned if it should be signed.
 func Open(to []plan.Notify, lookup func(name string) (string, bool), opts ...Option) (*Sender, error) {
 	ctx, stop := context.WithCancelCause(context.Background())
 	s := &Sender{
@@ -88,7 +88,7 @@ func Open(to []plan.Notify, lookup func(name string) (string, bool), opts ...Opt
 		o.apply(s)
 	}
 	if t, ok := http.DefaultTransport.(*http.Transport); ok && s.client.Transport == nil {
-		s.client.Transport = t.Clone() // so that Close ends its connections, and no others
+		s.client.Transport = t.Clone() // so that Close closes only the sender's own connections
 	}
 	var problems []error
 	for i := range to {
@@ -129,7 +129,7 @@ var (
 	errClosed = errors.New("the sender was closed before")
 )
 
-// Send puts a message into the queue of everybody who wants it.
+// Send puts a message into the queue of each receiver that wants the event.
 func (s *Sender) Send(m Message) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -149,8 +149,8 @@ func (s *Sender) Send(m Message) {
 	}
 }
 
-// Close sends what waits until the context ends, and reports the rest as failed.
-// It returns when all goroutines have ended, and may be called again.
+// Close sends the queued messages until ctx ends, and reports the remaining ones as failed. It
+// returns after all goroutines have ended. It can be called more than once.
 func (s *Sender) Close(ctx context.Context) {
 	s.mu.Lock()
 	if !s.closed {
@@ -179,10 +179,10 @@ func (s *Sender) serve(ctx context.Context, h *hook) {
 	}
 }
 
-// permanentError is an answer after which another attempt is of no use.
+// permanentError is a failure that a retry cannot fix.
 type permanentError struct{ error }
 
-// deliver tries until the message is taken or it is of no use any more.
+// deliver sends a message and retries until the server accepts it or a retry cannot help.
 func (s *Sender) deliver(ctx context.Context, h *hook, m Message) error {
 	body, err := json.Marshal(m)
 	if err != nil {
@@ -235,7 +235,7 @@ func (s *Sender) post(ctx context.Context, h *hook, m Message, body []byte) erro
 		return err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, maxAnswer)) // so that the connection can be used again
+	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, maxAnswer)) // so that the connection can be reused
 	switch code := resp.StatusCode; {
 	case code/100 == 2:
 		return nil

@@ -17,11 +17,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-// wire is a network in memory: each host answers as its function says.
+// wire is a network in memory. A function per host determines the response.
 type wire struct {
 	mu    sync.Mutex
 	hosts map[string]func(*http.Request) (int, error)
-	got   []string // host, event and attempt, in the order of their arrival
+	got   []string // host, event and attempt, in the order of arrival
 	tries map[string]int
 }
 
@@ -39,7 +39,7 @@ func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: code, Status: fmt.Sprint(code, " ", http.StatusText(code)), Body: io.NopCloser(strings.NewReader("")), Request: r}, nil
 }
 
-// count is how often an event was tried at a host.
+// count returns the number of attempts for a host and event.
 func (w *wire) count(key string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -57,7 +57,7 @@ func slow(r *http.Request) (int, error) {
 	return 0, r.Context().Err()
 }
 
-// outcome collects what failed.
+// outcome collects the failed messages.
 type outcome struct {
 	mu     sync.Mutex
 	failed []string
@@ -85,8 +85,8 @@ func open(t *testing.T, hosts map[string]func(*http.Request) (int, error), event
 	return s, w, o
 }
 
-// A server that is down or slow, or answers with an error, is tried again for a
-// while, in the background, and holds up nobody else.
+// If a server is down, slow or returns an error, the sender retries in the background. Other
+// receivers are not delayed.
 func TestTriesAgain(t *testing.T) {
 	tests := []struct {
 		name   string
@@ -132,7 +132,7 @@ func TestTriesAgain(t *testing.T) {
 	}
 }
 
-// Messages arrive in order although the first ones have to be tried again.
+// Messages arrive in order even if the first ones need a retry.
 func TestOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := 0
@@ -153,7 +153,7 @@ func TestOrder(t *testing.T) {
 	})
 }
 
-// The end does not wait for a server that does not answer, and says what was lost.
+// Close does not wait for a server that does not respond, and reports the lost messages.
 func TestClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _, o := open(t, map[string]func(*http.Request) (int, error){"one": slow})
@@ -176,7 +176,7 @@ func TestClose(t *testing.T) {
 	})
 }
 
-// What a real server receives, and what its signature is good for.
+// A real server receives a signed request, and Verify accepts only that request.
 func TestSigned(t *testing.T) {
 	var body []byte
 	var header http.Header
@@ -219,7 +219,7 @@ func TestSigned(t *testing.T) {
 	}
 }
 
-// Without its variables nobody is told: never unsigned what should be signed.
+// If a variable is not set, its receiver gets no messages, because they would be unsigned.
 func TestVariables(t *testing.T) {
 	none := func(string) (string, bool) { return "", false }
 	w := &wire{hosts: map[string]func(*http.Request) (int, error){"a": status(200), "b": status(200), "c": status(200)}, tries: map[string]int{}}

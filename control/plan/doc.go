@@ -1,5 +1,5 @@
-// Package plan is a release as a file: which channel, which colour first, in
-// what steps, what is checked and who deploys.
+// Package plan defines a release as a file: its channel, the colour that gets new code first, the
+// steps, the gates and the deployment.
 //
 //	apiVersion: bluegreen/v1
 //	channel: checkout
@@ -11,12 +11,11 @@
 //	verify:  {manual: true}
 //	balance: {steps: [25], hold: 10s}
 //
-// A release that goes through several places, each after the other, has [Stage]s.
+// A release that passes through several environments, one after the other, has [Stage]s.
 //
-// Everything but apiVersion, channel, release, first and deploy has a default.
-// [Parse] reads a plan strictly: what it does not know is an error with line and
-// field. [Plan.Steps] is what a runner does, one after the other; the order of the
-// release is not for the file to say:
+// All fields except apiVersion, channel, release, first and deploy have defaults. [Parse] is
+// strict: an unknown field is an error with its line and name. [Plan.Steps] returns the steps in
+// the order in which a runner executes them. A plan cannot change the order of the phases:
 //
 //	draining    first loses its share step by step and is closed
 //	deploying   first gets the new code, and is warmed up
@@ -25,8 +24,8 @@
 //	redeploying second gets the new code
 //	balancing   second gets its share back; both full, 1:1, the release is over
 //
-// Between the steps stand the gates, see [Gate].
+// [Gate]s decide whether the release continues from one step to the next.
 //
-// Until redeploying begins, the release can be aborted: everything goes to second,
-// which still runs the old code.
+// Until redeploying begins, the release can be aborted. An abort sends all traffic to second, which
+// still runs the old code.
 package plan

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// What a gate has unless it says otherwise.
+// Defaults of the fields of a [Gate].
 const (
 	DefaultGateEvery    = 10 * time.Second
 	DefaultGateTimeout  = 5 * time.Second
@@ -19,24 +19,24 @@ const (
 	DefaultSplitSamples = 200
 )
 
-// The names of the gates that a plan has by itself.
+// The names of the gates that each plan has by default.
 const (
 	HeadroomName = "headroom"
 	SplitName    = "split"
 )
 
-// SplitHold is how long a step must be held for the split to be measured in it:
-// processes measure for 5 s, and report within 5 s more.
+// SplitHold is the minimum hold time of a step in which the split can be measured. Processes
+// measure for 5 s and report within 5 s more.
 const SplitHold = 15 * time.Second
 
-// Gate is something that must be true for a release to go on. Exactly one of
-// Command, URL, Prometheus, ErrorLogs, Headroom, Split, WarmUp and Score is set.
+// Gate is a condition for a release to continue. Exactly one of Command, URL, Prometheus,
+// ErrorLogs, Headroom, Split, WarmUp and Score is set.
 type Gate struct {
 	Name string `yaml:"name" json:"name"`
-	// Command is run by the shell, with the same variables as that of a deployment
-	// but the services and BLUE_GREEN_STEP. It passes if it exits with 0.
+	// Command is a shell command. It gets the environment variables BLUE_GREEN_CHANNEL, _RELEASE,
+	// _RELEASE_STAGE, _COLOR and _STEP. The gate passes if the command exits with 0.
 	Command string `yaml:"command,omitempty" json:"command,omitempty"`
-	// URL is asked with GET. It passes if the answer is 2xx.
+	// URL is requested with GET. The gate passes if the response status is 2xx.
 	URL        string     `yaml:"url,omitempty" json:"url,omitempty"`
 	Prometheus *Query     `yaml:"prometheus,omitempty" json:"prometheus,omitempty"`
 	ErrorLogs  *ErrorLogs `yaml:"errorLogs,omitempty" json:"errorLogs,omitempty"`
@@ -45,28 +45,32 @@ type Gate struct {
 	WarmUp     *WarmUp    `yaml:"warmUp,omitempty" json:"warmUp,omitempty"`
 	Score      *Score     `yaml:"score,omitempty" json:"score,omitempty"`
 
-	// In are the phases that it is for. It is asked after each of their steps that
-	// changes the split, for as long as that holds, and must have passed before the
-	// next step. If empty: ramping and verifying; of a comparison ramping; of
-	// headroom draining and verifying; of a warm-up ramping, balancing and returning; of
-	// the split all.
+	// In lists the phases in which the gate is checked. The gate is checked after each step of
+	// these phases that changes the split, during the step's hold time, and must pass before the
+	// next step. The defaults are:
+	//
+	//   - comparisons: ramping
+	//   - headroom: draining and verifying
+	//   - warm-up: ramping, balancing and returning
+	//   - split: all phases
+	//   - other gates: ramping and verifying
 	In []Phase `yaml:"in,omitempty" json:"in,omitempty"`
-	// Before says that it is asked before the phases' first steps as well.
+	// Before means that the gate must also pass before the first step of each phase.
 	Before bool `yaml:"before,omitempty" json:"before,omitempty"`
-	// Every is the time between two questions; 0: [DefaultGateEvery].
+	// Every is the time between two checks; 0: [DefaultGateEvery].
 	Every time.Duration `yaml:"every,omitempty" json:"every,omitempty"`
-	// Timeout limits one; 0: [DefaultGateTimeout].
+	// Timeout limits one check; 0: [DefaultGateTimeout].
 	Timeout time.Duration `yaml:"timeout,omitempty" json:"timeout,omitempty"`
-	// Bear is how many failures in a row are borne. One more ends the step.
+	// Bear is the number of consecutive failures that the gate tolerates. One more ends the step.
 	Bear int `yaml:"bear,omitempty" json:"bear,omitempty"`
-	// Patience is how long it is waited for data and for an answer; 0:
-	// [DefaultGatePatience]. NoData and NoAnswer then say what it is: fail (if empty)
-	// or pass. Of a warm-up it is how long that may take.
+	// Patience is how long the release waits for missing data or a missing response; 0:
+	// [DefaultGatePatience]. After that time, NoData and NoAnswer decide the result: fail (the
+	// default) or pass. For a warm-up gate, Patience is the maximum duration of the warm-up.
 	Patience time.Duration `yaml:"patience,omitempty" json:"patience,omitempty"`
 	NoData   string        `yaml:"noData,omitempty" json:"noData,omitempty"`
 	NoAnswer string        `yaml:"noAnswer,omitempty" json:"noAnswer,omitempty"`
 
-	own bool // the plan has it by itself
+	own bool // the plan has it by default
 }
 
 // The values of [Gate.NoData] and [Gate.NoAnswer].
@@ -75,95 +79,96 @@ const (
 	Pass = "pass"
 )
 
-// Query is a question to a Prometheus server.
+// Query is a query to a Prometheus server.
 type Query struct {
 	Address string `yaml:"address" json:"address"`
-	// Query is an expression of one number; {{color}}, {{other}}, {{channel}} and
-	// {{release}} stand for those of the step. Of several results all must be within.
+	// Query is an expression that returns numbers. It may contain the placeholders {{color}},
+	// {{other}}, {{channel}} and {{release}}, which stand for the values of the step. If it returns
+	// several results, all must be within the limits.
 	Query string   `yaml:"query" json:"query"`
 	Min   *float64 `yaml:"min,omitempty" json:"min,omitempty"`
 	Max   *float64 `yaml:"max,omitempty" json:"max,omitempty"`
-	// Worst is the value that scores 0 in a [Score]: from Max, or Min, to Worst the
-	// score falls evenly. Without it, it falls at once.
+	// Worst is the value that scores 0 in a [Score]. Between Max (or Min) and Worst the score falls
+	// linearly. Without Worst, each value outside the limits scores 0.
 	Worst *float64 `yaml:"worst,omitempty" json:"worst,omitempty"`
-	// Compare asks for both colours; the results must be one number each.
+	// Compare runs the query for both colours. Each result must be one number.
 	Compare *Comparison `yaml:"compare,omitempty" json:"compare,omitempty"`
-	// Samples asks how many observations there are, of each colour that is asked
-	// for; fewer than MinSamples are no data.
+	// Samples is a query for the number of observations of each queried colour. Fewer than
+	// MinSamples count as missing data.
 	Samples    string  `yaml:"samples,omitempty" json:"samples,omitempty"`
 	MinSamples float64 `yaml:"minSamples,omitempty" json:"minSamples,omitempty"`
 }
 
-// Comparison bounds how much higher the value of the colour of the step may be
-// than that of the other one. If both are set, only what is above both fails: small
+// Comparison limits how much the value of the step's colour may exceed the value of the other
+// colour. If both limits are set, the gate fails only if the value exceeds both, because small
 // numbers have large ratios.
 type Comparison struct {
 	Ratio      *float64 `yaml:"ratio,omitempty" json:"ratio,omitempty"`
 	Difference *float64 `yaml:"difference,omitempty" json:"difference,omitempty"`
 }
 
-// ErrorLogs bounds what the processes log at Error and above for requests of the
-// colour, as their agents report it.
+// ErrorLogs limits the number of log records at level Error and above for requests of the colour,
+// as the processes report it.
 type ErrorLogs struct {
-	// Max is per minute, of all processes together.
+	// Max is the limit per minute, over all processes.
 	Max *float64 `yaml:"max,omitempty" json:"max,omitempty"`
-	// PerRequest is per request of the colour.
+	// PerRequest is the limit per request of the colour.
 	PerRequest *float64 `yaml:"perRequest,omitempty" json:"perRequest,omitempty"`
-	// Warnings counts what is logged at Warn, too.
+	// Warnings includes the records at level Warn.
 	Warnings bool `yaml:"warnings,omitempty" json:"warnings,omitempty"`
 }
 
-// Headroom bounds what the side that takes over gets in a step, per process. A plan
+// Headroom limits the load per process of the colour that gets more traffic in a step. A plan
 // without such a gate has one with the defaults, named [HeadroomName].
 type Headroom struct {
-	// Off says that nothing is judged.
+	// Off disables the gate.
 	Off bool `yaml:"off,omitempty" json:"off,omitempty"`
-	// Limit is how many times the most that a process of the service has shown may be
-	// reached; 0: [DefaultHeadroom].
+	// Limit is the highest allowed load of a process. It is a multiple of the highest load that a
+	// process of the service has shown; 0: [DefaultHeadroom].
 	Limit float64 `yaml:"limit,omitempty" json:"limit,omitempty"`
-	// Capacity is what one process stands, in requests per second, by service or
-	// service/colour. It counts instead of what was shown.
+	// Capacity is the number of requests per second that one process can handle, by service or
+	// service/colour. It replaces the limit that is based on the load so far.
 	Capacity map[string]float64 `yaml:"capacity,omitempty" json:"capacity,omitempty"`
-	// InFlight is the same for requests in flight.
+	// InFlight is the same for the number of requests in flight.
 	InFlight map[string]float64 `yaml:"inFlight,omitempty" json:"inFlight,omitempty"`
-	// P99 is what 99 of 100 requests may take in one process before its side gets
-	// more, by service or service/colour. It counts instead of Limit times the median
-	// of the service's processes.
+	// P99 is the highest 99th percentile of the request duration in a process at which its colour
+	// may get more traffic, by service or service/colour. It replaces the default, which is Limit
+	// times the median of the service's processes.
 	P99 map[string]time.Duration `yaml:"p99,omitempty" json:"p99,omitempty"`
 }
 
-// Split bounds how far the share that was measured in a step may be from the one
-// that the step has published. A plan without such a gate has one with the defaults,
-// named [SplitName], in steps that are held for [SplitHold] or longer.
+// Split limits the difference between the measured and the published share of a step. A plan
+// without such a gate has one with the defaults, named [SplitName], in steps that are held for
+// [SplitHold] or longer.
 type Split struct {
-	// Off says that nothing is judged.
+	// Off disables the gate.
 	Off bool `yaml:"off,omitempty" json:"off,omitempty"`
-	// Tolerance is the largest distance in percentage points, beside what chance
-	// explains; 0: [DefaultTolerance].
+	// Tolerance is the largest allowed difference in percentage points, in addition to random
+	// variation; 0: [DefaultTolerance].
 	Tolerance Percent `yaml:"tolerance,omitempty" json:"tolerance,omitempty"`
-	// MinSamples is how many requests must have been seen; 0: [DefaultSplitSamples].
-	// Fewer are no data.
+	// MinSamples is the required number of requests; 0: [DefaultSplitSamples]. Fewer count as
+	// missing data.
 	MinSamples int `yaml:"minSamples,omitempty" json:"minSamples,omitempty"`
-	// Arrivals counts what arrives at the processes of each service, whatever has
-	// brought it: callers without the SDK, messages and timers, too. Else what counts
-	// is which colour was drawn by the share, where requests enter.
+	// Arrivals measures all requests that arrive at the processes of each service, including those
+	// from callers without the SDK, messages and timers. By default, the gate measures at the
+	// processes where requests enter, and counts the colours that were drawn by the share.
 	Arrivals bool `yaml:"arrivals,omitempty" json:"arrivals,omitempty"`
 }
 
-// WarmUp is what must be true of the processes of a colour before it is opened. All
-// that is set must be.
+// WarmUp lists the conditions that the processes of a colour must meet before the colour is opened.
+// Every condition that is set must be met.
 type WarmUp struct {
-	// Uptime is how long each process must be up.
+	// Uptime is the minimum time since the start of each process.
 	Uptime time.Duration `yaml:"uptime,omitempty" json:"uptime,omitempty"`
-	// URL must answer 2xx; {{host}} stands for the host of a process, each of which
-	// is asked then, and {{service}} and {{color}} for what they say.
+	// URL must return 2xx. The placeholders {{host}}, {{service}} and {{color}} stand for the
+	// values of a process. With {{host}}, each process is checked.
 	URL string `yaml:"url,omitempty" json:"url,omitempty"`
 	// Command must exit with 0.
 	Command string `yaml:"command,omitempty" json:"command,omitempty"`
 }
 
-// Score is several gates that pass together: each scores from 0 to 1, and the
-// mean, by weight, must reach the floor.
+// Score combines several gates. Each of them scores from 0 to 1, and the weighted mean must reach
+// Floor.
 type Score struct {
 	Floor float64  `yaml:"floor" json:"floor"`
 	Of    []Member `yaml:"of" json:"of"`
@@ -173,24 +178,24 @@ type Score struct {
 type Member struct {
 	Name       string     `yaml:"name" json:"name"`
 	Weight     float64    `yaml:"weight,omitempty" json:"weight,omitempty"` // 0: 1
-	Floor      float64    `yaml:"floor,omitempty" json:"floor,omitempty"`   // of its own score
+	Floor      float64    `yaml:"floor,omitempty" json:"floor,omitempty"`   // minimum of the member's own score
 	Command    string     `yaml:"command,omitempty" json:"command,omitempty"`
 	URL        string     `yaml:"url,omitempty" json:"url,omitempty"`
 	Prometheus *Query     `yaml:"prometheus,omitempty" json:"prometheus,omitempty"`
 	ErrorLogs  *ErrorLogs `yaml:"errorLogs,omitempty" json:"errorLogs,omitempty"`
 }
 
-// Gate is the member as a gate of its own.
+// Gate returns the member as a separate gate.
 func (m *Member) Gate() *Gate {
 	return &Gate{Name: m.Name, Command: m.Command, URL: m.URL, Prometheus: m.Prometheus, ErrorLogs: m.ErrorLogs}
 }
 
 var gateName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
-// gated are the phases that gates can be for.
+// gated lists the phases that can have gates.
 var gated = []Phase{Draining, Ramping, Verifying, Balancing, Returning}
 
-// phases are those that the gate is for.
+// phases returns the phases in which the gate is checked.
 func (g *Gate) phases() []Phase {
 	switch {
 	case len(g.In) > 0:
@@ -207,7 +212,7 @@ func (g *Gate) phases() []Phase {
 	return []Phase{Ramping, Verifying}
 }
 
-// before reports whether the gate is asked before a step of one of its phases.
+// before reports whether the gate is checked before a step of one of its phases.
 func (g *Gate) before(s *Step, first bool) bool {
 	switch {
 	case g.Headroom != nil:
@@ -218,7 +223,7 @@ func (g *Gate) before(s *Step, first bool) bool {
 	return g.Before && first
 }
 
-// after reports whether the gate is asked while a step of one of its phases holds.
+// after reports whether the gate is checked during the hold time of a step of one of its phases.
 func (g *Gate) after(s *Step) bool {
 	if g.Split != nil {
 		return s.Kind == Share && (s.Hold >= SplitHold || !g.own)
@@ -226,7 +231,7 @@ func (g *Gate) after(s *Step) bool {
 	return g.Headroom == nil && g.WarmUp == nil && (s.Kind == Share || s.Kind == Person && s.Phase == Verifying)
 }
 
-// gate adds the gates to the steps.
+// gate adds the indices of the gates to the steps.
 func (p *Plan) gate(steps []Step) []Step {
 	last := Phase("")
 	for i := range steps {
@@ -248,9 +253,9 @@ func (p *Plan) gate(steps []Step) []Step {
 	return steps
 }
 
-// withOwn adds the gates that a plan has by itself. They wait for the agents to
-// report what they carry; those that never do are of an older version, and no reason
-// to stop a release.
+// withOwn adds the default gates and removes those that are off. The default gates wait until the
+// processes report their traffic. Processes of older versions never report it, so missing data does
+// not stop a release.
 func (p *Plan) withOwn() {
 	if !slices.ContainsFunc(p.Gates, func(g Gate) bool { return g.Headroom != nil }) {
 		p.Gates = append(p.Gates, Gate{Name: HeadroomName, Headroom: &Headroom{}, NoData: Pass, own: true})
@@ -281,10 +286,10 @@ func (p *Plan) validateGates(v *problems) {
 	}
 }
 
-// Target is the URL for one process.
+// Target returns the URL for one process.
 func (w *WarmUp) Target(host, service, color string) string {
 	return strings.NewReplacer("{{host}}", host, "{{service}}", service, "{{color}}", color).Replace(w.URL)
 }
 
-// PerProcess reports whether each process is asked by itself.
+// PerProcess reports whether each process is checked separately.
 func (w *WarmUp) PerProcess() bool { return strings.Contains(w.URL, "{{host}}") }

@@ -63,7 +63,7 @@ func TestBadGates(t *testing.T) {
 	}
 }
 
-// What a plan asks where, if it says only of what kind its gates are.
+// A gate without a list of phases is checked at the steps that fit its kind.
 func TestWhereGatesAreAsked(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                   "draining/share: before headroom; draining/close: before headroom; verifying/share: before headroom; verifying/close: before headroom",
@@ -96,7 +96,7 @@ func TestWhereGatesAreAsked(t *testing.T) {
 	}
 }
 
-// The plan's own gate on the split is asked where it makes no step longer.
+// The default split gate is used only in steps that are long enough to measure the split.
 func TestOwnSplit(t *testing.T) {
 	for hold, want := range map[string]bool{"14s": false, "15s": true} {
 		p, err := plan.Parse(strings.Replace(bare, "{steps: [10]}", "{steps: [10], hold: "+hold+"}", 1))

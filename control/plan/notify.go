@@ -9,41 +9,41 @@ import (
 	"strings"
 )
 
-// Notify is somebody who is told of the release by HTTP. Package notify says what
-// is sent. Whether it arrives changes nothing for the release.
+// Notify is a receiver of the release's events over HTTP. Package notify defines the messages. A
+// failed delivery does not affect the release.
 type Notify struct {
-	// URL gets a POST with JSON.
+	// URL receives a POST request with JSON.
 	URL string `yaml:"url" json:"url"`
-	// Events are those that are told; empty: all.
+	// Events lists the events to send; empty: all.
 	Events []Event `yaml:"events,omitempty" json:"events,omitempty"`
-	// HeadersFromEnv has, by header, the environment variable with its value: what a
-	// header says is often secret, and a plan is not.
+	// HeadersFromEnv maps a header to the environment variable that contains its value. Header
+	// values are often secret, and a plan is not.
 	HeadersFromEnv map[string]string `yaml:"headersFromEnv,omitempty" json:"headersFromEnv,omitempty"`
-	// SecretFromEnv is the environment variable with the secret that signs what is
-	// sent; empty: it is not signed.
+	// SecretFromEnv is the environment variable that contains the key for signing messages; empty:
+	// messages are not signed.
 	SecretFromEnv string `yaml:"secretFromEnv,omitempty" json:"secretFromEnv,omitempty"`
 }
 
-// Event is something in a release that people want to hear of.
+// Event is the kind of an event in a release that can be sent to a [Notify].
 type Event string
 
-// The events.
+// The events of a release.
 const (
-	Begun       Event = "begun"        // the release
-	StepBegun   Event = "step-begun"   //
-	StepEnded   Event = "step-ended"   // done; its hold may follow
-	StepFailed  Event = "step-failed"  // it could not be done
-	GateFailed  Event = "gate-failed"  //
-	AbortBegun  Event = "aborting"     // everything goes to the old code
-	AbortEnded  Event = "aborted"      // everything is there
-	NeedsPerson Event = "needs-person" // nothing happens until somebody says something
-	Finished    Event = "finished"     // completed or given up
+	Begun       Event = "begun"        // the release has begun
+	StepBegun   Event = "step-begun"   // a step has begun
+	StepEnded   Event = "step-ended"   // a step is done; its hold time may follow
+	StepFailed  Event = "step-failed"  // a step could not be done
+	GateFailed  Event = "gate-failed"  // a gate has failed
+	AbortBegun  Event = "aborting"     // all traffic is moving to the old code
+	AbortEnded  Event = "aborted"      // all traffic is on the old code
+	NeedsPerson Event = "needs-person" // the release waits for an operator
+	Finished    Event = "finished"     // the release is completed or given up
 )
 
-// Events are all of them.
+// Events lists all events.
 var Events = []Event{Begun, StepBegun, StepEnded, StepFailed, GateFailed, AbortBegun, AbortEnded, NeedsPerson, Finished}
 
-// Wants reports whether an event is told.
+// Wants reports whether the receiver gets the event.
 func (n *Notify) Wants(e Event) bool { return len(n.Events) == 0 || slices.Contains(n.Events, e) }
 
 var (

@@ -7,11 +7,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// DefaultDeployTimeout limits a deployment whose plan says nothing of it.
+// DefaultDeployTimeout limits a deployment if the plan has no timeout.
 const DefaultDeployTimeout = 15 * time.Minute
 
-// Parse reads a plan. What is wrong with it is an [sdk.FieldError] or several
-// joined, with line and field. Of a plan with stages only [Plan.At] has steps.
+// Parse reads a plan. Each problem is an [sdk.FieldError] with line and field; several problems are
+// joined. If the plan has stages, use [Plan.At] to get a plan that has steps.
 func Parse(text string) (*Plan, error) {
 	p := &Plan{}
 	if err := sdk.ReadStrict(text, p); err != nil {
@@ -32,7 +32,7 @@ func ParseStage(text, stage string) (*Plan, error) {
 	return p.At(stage)
 }
 
-// complete adds what a plan has if it says nothing.
+// complete sets the defaults.
 func (p *Plan) complete() {
 	if p.Deploy.Timeout == 0 {
 		p.Deploy.Timeout = DefaultDeployTimeout

@@ -1,45 +1,60 @@
 package plan
 
 import (
-	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// basis is how many units of a [Percent] are one percent.
+// basis is the number of [Percent] units in one percent.
 const basis = 100
 
-// Percent is a share in hundredths of a percent, from 0 to 10,000. In a file it is
-// a number of percent with up to two decimals, as 0.5.
+// Percent is a share in hundredths of a percent, from 0 to 10,000. In a file it is a percentage
+// with up to two decimals, such as 0.5.
 type Percent int
 
 // String implements [fmt.Stringer].
 func (p Percent) String() string { return strconv.FormatFloat(float64(p)/basis, 'f', -1, 64) }
 
-// Part is the share from 0 to 1.
+// Part returns the share as a number from 0 to 1.
 func (p Percent) Part() float64 { return float64(p) / (100 * basis) }
 
-// MarshalJSON writes percent.
+// Split gives a colour this share and the other colour the rest, in the smallest numbers.
+func (p Percent) Split(color sdk.Color) sdk.PerColor[int] { return split(color, int(p)) }
+
+// Doubling returns the shares of the row "doubling": 1, 2, 4 … 64 percent.
+func Doubling() Percents { return slices.Clone(named["doubling"]) }
+
+// MarshalJSON returns the percentage as a JSON number.
 func (p Percent) MarshalJSON() ([]byte, error) { return []byte(p.String()), nil }
 
-// UnmarshalText reads percent.
+// MarshalText returns the percentage without the percent sign.
+func (p Percent) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
+
+// UnmarshalText parses a percentage, with or without the percent sign.
 func (p *Percent) UnmarshalText(text []byte) error {
-	f, err := strconv.ParseFloat(strings.TrimSuffix(string(text), "%"), 64)
+	f, err := value.Percent(string(text))
 	exact := math.Round(f * basis)
-	if err != nil || !(f >= 0 && f <= 100) || math.Abs(f*basis-exact) > 1e-6 {
-		return fmt.Errorf("%q is not a percentage (0 to 100, two decimals)", text)
+	if err != nil {
+		return err
+	}
+	if !(f >= 0 && f <= 100) || math.Abs(f*basis-exact) > 1e-6 {
+		return &value.Error{Value: string(text), Cause: "is not a percentage", Want: "0 to 100, with two decimals at most"}
 	}
 	*p = Percent(exact)
 	return nil
 }
 
-// Percents is a row of shares: a list, or the name of one.
+// Percents is a series of shares. In a file it is a list or the name of a predefined series.
 type Percents []Percent
 
-// The rows that have a name.
+// named contains the predefined series.
 var named = map[string]Percents{
 	"doubling": {1 * basis, 2 * basis, 4 * basis, 8 * basis, 16 * basis, 32 * basis, 64 * basis},
 	"fifths":   {20 * basis, 40 * basis, 60 * basis, 80 * basis},
@@ -48,9 +63,20 @@ var named = map[string]Percents{
 // UnmarshalYAML implements [yaml.Unmarshaler].
 func (p *Percents) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
-		row, ok := named[n.Value]
-		if !ok {
-			return fmt.Errorf("%q is not a row of steps (doubling, fifths, or a list of percentages)", n.Value)
+		if row, ok := named[strings.ToLower(n.Value)]; ok {
+			*p = row
+			return nil
+		}
+		var row Percents
+		for _, item := range value.List(n.Value) {
+			var one Percent
+			if one.UnmarshalText([]byte(item)) != nil {
+				return &value.Error{
+					Value: n.Value, Cause: "is not a row of steps", Want: "a list such as [5, 50], doubling or fifths",
+					Nearest: value.Nearest(n.Value, "doubling", "fifths"),
+				}
+			}
+			row = append(row, one)
 		}
 		*p = row
 		return nil

@@ -11,14 +11,15 @@ import (
 // Plan is one release of one channel.
 type Plan struct {
 	APIVersion string `yaml:"apiVersion" json:"apiVersion"`
-	Channel    string `yaml:"channel" json:"channel"`
-	// Release names the release; each has a name of its own.
-	Release string `yaml:"release" json:"release"`
+	Channel    string `yaml:"channel" json:"channel" input:"name"`
+	// Release is the name of the release. Each release of a channel needs a different name.
+	Release string `yaml:"release" json:"release" input:"name"`
 	Note    string `yaml:"note,omitempty" json:"note,omitempty"`
 	// First is the colour that gets the new code first.
 	First sdk.Color `yaml:"first" json:"first"`
-	// Replicas is how many processes each colour of a service has at least, by
-	// "service" or "service/colour"; 1 where nothing is said.
+	// Replicas is the minimum number of processes of each colour of a service, by "service" or
+	// "service/colour". The default is 1. For a deployment, the default is the number of processes
+	// in the certificate.
 	Replicas map[string]int `yaml:"replicas,omitempty" json:"replicas,omitempty"`
 
 	Drain   Ramp   `yaml:"drain,omitempty" json:"drain"`
@@ -27,72 +28,73 @@ type Plan struct {
 	Verify  Verify `yaml:"verify,omitempty" json:"verify"`
 	Balance Ramp   `yaml:"balance,omitempty" json:"balance"`
 
-	// Gates are asked in their order.
+	// Gates are checked in this order.
 	Gates []Gate `yaml:"gates,omitempty" json:"gates,omitempty"`
 
-	// Jitter bounds the random delay before the services' registry writes while the
-	// release runs; 0: as it is set for all.
+	// Jitter limits the random delay before the services write to the registry during the release;
+	// 0: the general setting.
 	Jitter time.Duration `yaml:"jitter,omitempty" json:"jitter,omitempty"`
 
 	Waits Waits `yaml:"waits,omitempty" json:"waits"`
 	Caps  Caps  `yaml:"caps,omitempty" json:"caps"`
 
-	// Notify is who is told of the release.
+	// Notify lists the receivers of the release's events.
 	Notify []Notify `yaml:"notify,omitempty" json:"notify,omitempty"`
 
-	// Stages are the places that the release goes through, see [Plan.At].
+	// Stages lists the environments that the release passes through, see [Plan.At].
 	Stages []Stage `yaml:"stages,omitempty" json:"stages,omitempty"`
-	// Stage is the one that this is the plan of.
+	// Stage is the name of the stage that this plan is for; empty if the plan has no stages.
 	Stage string `yaml:"-" json:"stage,omitempty"`
 }
 
-// Ramp is a row of shares.
+// Ramp is a series of shares.
 type Ramp struct {
-	// Steps are the shares of the colour that the phase is about, in percent: of
-	// first while it drains (falling) and ramps (rising), of second while it
-	// balances. The end of the row is not written: 0, 100 and 50.
+	// Steps lists the shares in percent. While first drains, they are the falling shares of first.
+	// While first ramps, they are its rising shares. While second balances, they are the rising
+	// shares of second. The last share of a series is implied: 0, 100 and 50.
 	Steps Percents `yaml:"steps,omitempty" json:"steps,omitempty"`
-	// Hold is how long a step is kept before the next one.
+	// Hold is the minimum time between a step and the next one.
 	Hold time.Duration `yaml:"hold,omitempty" json:"hold,omitempty"`
-	// Manual says that a person ends each step.
+	// Manual means that an operator must end each step.
 	Manual bool `yaml:"manual,omitempty" json:"manual,omitempty"`
 }
 
-// Deploy says how new code gets to a colour that is drained. Exactly one of
-// Command, URL and Manual is set.
+// Deploy configures how new code gets to a drained colour. Exactly one of Command, URL and Manual
+// is set.
 type Deploy struct {
-	// Command is run by the shell; it finds what to do in BLUE_GREEN_CHANNEL,
-	// _RELEASE, _COLOR and _SERVICES (with a space between), and with batches in _BATCH.
+	// Command is a shell command. It gets its parameters in the environment variables
+	// BLUE_GREEN_CHANNEL, _RELEASE, _RELEASE_STAGE, _COLOR, _SERVICES (separated by spaces),
+	// _RESTORE, _FENCE and, with batches, _BATCH.
 	Command string `yaml:"command,omitempty" json:"command,omitempty"`
-	// URL is sent a POST with the same as JSON.
+	// URL receives a POST request with the same parameters as JSON.
 	URL string `yaml:"url,omitempty" json:"url,omitempty"`
-	// Manual waits for a person to say that it is done.
+	// Manual waits until an operator confirms that the deployment is done.
 	Manual bool `yaml:"manual,omitempty" json:"manual,omitempty"`
-	// Services are those that get new code; empty: all of the channel. Their processes
-	// must have been restarted when the deployment ends.
-	Services []string `yaml:"services,omitempty" json:"services,omitempty"`
-	// Batches lets Command or URL restart a few processes at a time; nil: one call for
-	// all. They are told which, see run.Deployment.
+	// Services lists the services that get new code; empty: all services of the channel. At the end
+	// of the deployment, all their processes must have been restarted.
+	Services []string `yaml:"services,omitempty" json:"services,omitempty" input:"name"`
+	// Batches makes Command or URL restart a few processes at a time; nil: one call for all
+	// processes. Each call gets the list of its processes, see run.Deployment.
 	Batches *batch.Rule `yaml:"batches,omitempty" json:"batches,omitempty"`
-	// Timeout limits a deployment, until all processes are there again and warm.
+	// Timeout limits a deployment, including the time until all processes are back and warm.
 	Timeout time.Duration `yaml:"timeout,omitempty" json:"timeout,omitempty"`
-	// Version is what the new processes must report, where it is known beforehand;
-	// else each service must report one version.
+	// Version is the version that the new processes must report. If it is empty, the processes of
+	// each service must report the same version.
 	Version string `yaml:"version,omitempty" json:"version,omitempty"`
-	// Warm is how long a new process must be up before it is opened.
+	// Warm is the minimum time since the start of a new process before it is opened.
 	Warm time.Duration `yaml:"warm,omitempty" json:"warm,omitempty"`
 }
 
-// Verify is the acceptance of the new code with all traffic on it.
+// Verify is the acceptance of the new code while it has all traffic.
 type Verify struct {
-	// Manual waits for a person.
+	// Manual waits for the confirmation of an operator.
 	Manual bool `yaml:"manual,omitempty" json:"manual,omitempty"`
-	// Hold is how long first has everything at least.
+	// Hold is the minimum time for which first has all traffic.
 	Hold time.Duration `yaml:"hold,omitempty" json:"hold,omitempty"`
 }
 
-// Waits are the limits of the waits, see the options of package store of the same
-// names. Zero is their default.
+// Waits contains the time limits of a release. They correspond to the options of package store with
+// the same names, such as WithTimeout. Zero means the default of the option.
 type Waits struct {
 	Timeout       time.Duration `yaml:"timeout,omitempty" json:"timeout,omitempty"`
 	ClientTimeout time.Duration `yaml:"clientTimeout,omitempty" json:"clientTimeout,omitempty"`
@@ -101,16 +103,16 @@ type Waits struct {
 	AbortLimit    time.Duration `yaml:"abortLimit,omitempty" json:"abortLimit,omitempty"`
 }
 
-// Caps bound what a release may do.
+// Caps limits a release.
 type Caps struct {
-	// Share is the largest share of first, in percent, before verifying; 0: none.
+	// Share is the largest share of first, in percent, before verifying; 0: no limit.
 	Share Percent `yaml:"share,omitempty" json:"share,omitempty"`
-	// Services is the largest number of services in the channel; 0: none.
+	// Services is the largest number of services in the channel; 0: no limit.
 	Services int `yaml:"services,omitempty" json:"services,omitempty"`
-	// Windows are the times at which a step may begin; empty: always. An abort is
-	// always possible.
+	// Windows lists the times at which a step may begin; empty: always. An abort is always
+	// possible.
 	Windows []Window `yaml:"windows,omitempty" json:"windows,omitempty"`
 }
 
-// Window is a time of the day on some days of the week.
+// Window is a time of day on some days of the week.
 type Window = condition.Window

@@ -11,9 +11,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The file that the documents show is a plan.
+// The plan in the documentation is valid.
 func TestDocumentedPlan(t *testing.T) {
-	page, err := os.ReadFile("../../docs/plans.md")
+	page, err := os.ReadFile("../../docs/releases.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func TestDocumentedPlan(t *testing.T) {
 	}
 }
 
-// The gates that the documents show are gates.
+// The gates in the documentation are valid.
 func TestDocumentedGates(t *testing.T) {
 	page, err := os.ReadFile("../../docs/gates.md")
 	if err != nil {
@@ -89,7 +89,7 @@ ramp: {steps: [0.5, 20], hold: 2m}
 	// balancing | finish | 0s
 }
 
-// Shares of every plan go one way, and add up to everything.
+// The shares of each phase only rise or only fall.
 func TestSharesGoOneWay(t *testing.T) {
 	for _, first := range sdk.Colors {
 		p := &plan.Plan{First: first, Drain: plan.Ramp{Steps: plan.Percents{7500, 2500}}, Ramp: plan.Ramp{Steps: plan.Percents{1, 33, 5000, 9999}}, Balance: plan.Ramp{Steps: plan.Percents{1, 4999}}}

@@ -10,19 +10,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Stage is one of the places that a release goes through, each with a release of
-// its own: pre-production, then production. The next one begins when the one before
-// is completed, by the same file. What a stage says replaces what the plan says
-// under the same name; it is not merged into it.
+// Stage is one of the environments that a release passes through, such as pre-production and then
+// production. Each stage has a release of its own, from the same file. A stage can begin when the
+// previous one is completed. A field of a stage replaces the field of the plan with the same name;
+// the values are not merged.
 type Stage struct {
-	Name string `yaml:"name" json:"name"`
-	// Manual says that a person lets the stage begin.
+	Name string `yaml:"name" json:"name" input:"name"`
+	// Manual means that an operator must start the stage.
 	Manual bool `yaml:"manual,omitempty" json:"manual,omitempty"`
-	// Nacos is where the stage's rules are; what it leaves out is where the plan is
-	// applied.
+	// Nacos is the Nacos server that stores the stage's rules. Empty fields keep the values of the
+	// server on which the plan is applied.
 	Nacos Nacos `yaml:"nacos,omitempty" json:"nacos,omitzero"`
 
-	Channel  string         `yaml:"channel,omitempty" json:"channel,omitempty"`
+	Channel  string         `yaml:"channel,omitempty" json:"channel,omitempty" input:"name"`
 	Replicas map[string]int `yaml:"replicas,omitempty" json:"replicas,omitempty"`
 	Drain    *Ramp          `yaml:"drain,omitempty" json:"drain,omitempty"`
 	Deploy   *Deploy        `yaml:"deploy,omitempty" json:"deploy,omitempty"`
@@ -36,23 +36,23 @@ type Stage struct {
 	Notify   []Notify       `yaml:"notify,omitempty" json:"notify,omitempty"`
 }
 
-// Nacos says where a stage's Nacos is, where that differs from the one where the
-// plan is applied.
+// Nacos describes the Nacos server of a stage, as far as it differs from the one on which the plan
+// is applied.
 type Nacos struct {
 	Address           string `yaml:"address,omitempty" json:"address,omitempty"` // host:port[,host:port]
 	Namespace         string `yaml:"namespace,omitempty" json:"namespace,omitempty"`
 	Registry          string `yaml:"registry,omitempty" json:"registry,omitempty"` // host:port[,host:port]
 	RegistryNamespace string `yaml:"registryNamespace,omitempty" json:"registryNamespace,omitempty"`
-	// FromEnv names, for variables such as BLUE_GREEN_NACOS_PASSWORD, others that hold
-	// the value for this stage.
+	// FromEnv maps a variable such as BLUE_GREEN_NACOS_PASSWORD to the environment variable that
+	// contains its value for this stage.
 	FromEnv map[string]string `yaml:"fromEnv,omitempty" json:"fromEnv,omitempty"`
 }
 
-// ErrStage is wrapped by the errors for a stage that a plan does not have.
+// ErrStage is wrapped by the error for a stage that the plan does not have.
 var ErrStage = errors.New("no such stage")
 
-// At is the plan of one of its stages; "" is that of a plan without any. The error
-// wraps [ErrStage] and names those that there are.
+// At returns the plan of the stage with the name. The name "" returns a plan that has no stages.
+// The error wraps [ErrStage] and lists the existing stages.
 func (p *Plan) At(name string) (*Plan, error) {
 	i := slices.IndexFunc(p.Stages, func(s Stage) bool { return s.Name == name })
 	switch {
@@ -66,8 +66,8 @@ func (p *Plan) At(name string) (*Plan, error) {
 	return q, nil
 }
 
-// StageNames are the names of the stages, in their order; one that is empty for a
-// plan without any.
+// StageNames returns the names of the stages in their order. For a plan without stages, it returns
+// one empty name.
 func (p *Plan) StageNames() []string {
 	if len(p.Stages) == 0 {
 		return []string{""}
@@ -79,7 +79,7 @@ func (p *Plan) StageNames() []string {
 	return names
 }
 
-// merged is the plan with what a stage says in place of its own.
+// merged returns the plan with the fields of the stage in place of its own.
 func (p *Plan) merged(s *Stage) *Plan {
 	q := *p
 	q.Stages, q.Stage, q.Gates = nil, s.Name, slices.Clone(p.Gates)
@@ -112,7 +112,7 @@ func replace[T any](what, with *T) {
 	}
 }
 
-// says reports whether the stage has a field of a plan.
+// says reports whether the stage sets the field of a plan.
 func (s *Stage) says(field string) bool {
 	return map[string]bool{
 		"channel": s.Channel != "", "replicas": s.Replicas != nil, "drain": s.Drain != nil, "deploy": s.Deploy != nil, "ramp": s.Ramp != nil,
@@ -120,8 +120,8 @@ func (s *Stage) says(field string) bool {
 	}[field]
 }
 
-// validateStages reports what is wrong with the stages and with the plan of each.
-// What a stage does not say itself is the plan's mistake, and reported once.
+// validateStages returns the problems of the stages and of each stage's plan. A problem in a field
+// that the stage does not set belongs to the plan, and is reported once.
 func (p *Plan) validateStages() error {
 	var v problems
 	names, places := map[string]bool{}, map[string]string{}
@@ -153,7 +153,7 @@ func (p *Plan) validateStages() error {
 	return errors.Join(v...)
 }
 
-// each are the errors that were joined.
+// each returns the errors that were joined into err.
 func each(err error) []error {
 	if err == nil {
 		return nil

@@ -10,52 +10,51 @@ import (
 // Phase is a part of a release.
 type Phase string
 
-// The phases, in their order. Restoring and Returning are those of a release that
-// is given up.
+// The phases, in their order. Restoring and Returning belong to a release that is given up.
 const (
 	Draining    Phase = "draining"    // first loses its share and is closed
 	Deploying   Phase = "deploying"   // first gets the new code
-	Ramping     Phase = "ramping"     // first gets a share step by step
-	Verifying   Phase = "verifying"   // first has everything; second is closed
-	Redeploying Phase = "redeploying" // second gets the new code; no way back from here on
+	Ramping     Phase = "ramping"     // first gets its share step by step
+	Verifying   Phase = "verifying"   // first has all traffic; second is closed
+	Redeploying Phase = "redeploying" // second gets the new code; an abort is no longer possible
 	Balancing   Phase = "balancing"   // second gets its share back
 	Restoring   Phase = "restoring"   // first gets the old code back
 	Returning   Phase = "returning"   // first gets its share back, with the old code
 )
 
-// Kind is what a step does. Each can be done again, and then goes on from what
-// the channel's document says.
+// Kind is the operation of a step. Each operation can be repeated: it continues from the state in
+// the channel's document.
 type Kind string
 
-// The kinds.
+// The kinds of steps.
 const (
-	Activate Kind = "activate" // requests keep to a colour
-	Share    Kind = "share"    // new requests split so
-	Promote  Kind = "promote"  // the colour runs everything
-	Close    Kind = "close"    // the colour is drained and certified
-	DeployTo Kind = "deploy"   // the colour gets code, and is warm
-	Open     Kind = "open"     // the colour is registered, without a share
-	Person   Kind = "person"   // a person does something, and says so
-	Finish   Kind = "finish"   // both full, 1:1, idle
+	Activate Kind = "activate" // requests stay on one colour from now on
+	Share    Kind = "share"    // set the split of new requests
+	Promote  Kind = "promote"  // the colour also gets jobs and messages without a colour
+	Close    Kind = "close"    // drain the colour and write its certificate
+	DeployTo Kind = "deploy"   // the colour gets code and warms up
+	Open     Kind = "open"     // register the colour, with share 0
+	Person   Kind = "person"   // manual deployment, or acceptance of the new code
+	Finish   Kind = "finish"   // both colours full, 1:1; the channel is idle
 )
 
 // Step is one step of a release.
 type Step struct {
 	Phase Phase             `json:"phase"`
 	Kind  Kind              `json:"kind"`
-	Color sdk.Color         `json:"color,omitzero"` // all kinds but Activate, Share and Finish
-	Share sdk.PerColor[int] `json:"share,omitzero"` // of Share
-	// Hold is how long the next step waits.
+	Color sdk.Color         `json:"color,omitzero"` // for all kinds except Activate, Share and Finish
+	Share sdk.PerColor[int] `json:"share,omitzero"` // for Share
+	// Hold is the minimum time before the next step begins.
 	Hold time.Duration `json:"hold,omitempty"`
-	// Gates are the indices of those that are asked while the step is held.
+	// Gates lists the indices of the gates that are checked during the hold time.
 	Gates []int `json:"gates,omitempty"`
-	// Before are the indices of those that are asked before the step.
+	// Before lists the indices of the gates that are checked before the step.
 	Before []int `json:"before,omitempty"`
-	// Manual says that a person lets the next step begin.
+	// Manual means that an operator must start the next step.
 	Manual bool `json:"manual,omitempty"`
 }
 
-// String is one line for people.
+// String returns the step as one line of text.
 func (s Step) String() string {
 	switch s.Kind {
 	case Share:
@@ -73,7 +72,7 @@ func (s Step) String() string {
 	return string(s.Kind)
 }
 
-// Steps is the release, from the activation to the end.
+// Steps returns all steps of the release, from the activation to the end.
 func (p *Plan) Steps() []Step {
 	first, second := p.First, p.First.Other()
 	steps := []Step{{Phase: Draining, Kind: Activate}}
@@ -93,8 +92,8 @@ func (p *Plan) Steps() []Step {
 	return p.gate(append(steps, p.balance(Balancing, second)...))
 }
 
-// Return is what follows an abort if the release is given up: first is out then,
-// and gets the old code back if it has had the new one.
+// Return returns the steps after an abort if the release is given up. At that time, first is out.
+// If deployed is true, first has the new code and gets the old code back.
 func (p *Plan) Return(deployed bool) []Step {
 	var steps []Step
 	if deployed {
@@ -104,7 +103,7 @@ func (p *Plan) Return(deployed bool) []Step {
 	return p.gate(append(steps, p.balance(Returning, p.First)...))
 }
 
-// balance gives a colour its half back.
+// balance returns the steps that give a colour half of the traffic again.
 func (p *Plan) balance(phase Phase, color sdk.Color) []Step {
 	return append(p.Balance.steps(phase, color),
 		Step{Phase: phase, Kind: Share, Share: split(color, 50*basis)}, Step{Phase: phase, Kind: Finish})
@@ -125,7 +124,7 @@ func (r Ramp) steps(phase Phase, color sdk.Color) []Step {
 	return steps
 }
 
-// split gives a colour so many of 10,000, in the smallest numbers.
+// split returns the weights for a colour's share of 10,000, as the smallest possible numbers.
 func split(color sdk.Color, share int) sdk.PerColor[int] {
 	rest := 100*basis - share
 	d := gcd(share, rest)

@@ -23,8 +23,8 @@ func (p *problems) check(ok bool, field, format string, args ...any) {
 	}
 }
 
-// Validate reports everything that is wrong with the plan: each problem is an
-// [sdk.FieldError], several are joined.
+// Validate returns all problems of the plan. Each problem is an [sdk.FieldError]; several are
+// joined.
 func (p *Plan) Validate() error {
 	if len(p.Stages) > 0 {
 		return p.validateStages()
@@ -89,7 +89,7 @@ func (p *Plan) validateDeploy(v *problems) {
 		v.check(isHTTP(p.Deploy.URL), "deploy.url", "%q is not an HTTP URL", p.Deploy.URL)
 	}
 	if b := p.Deploy.Batches; b != nil {
-		v.check(!p.Deploy.Manual, "deploy.batches", "a person is told of no batches: want command or url")
+		v.check(!p.Deploy.Manual, "deploy.batches", "batches need command or url; manual has none")
 		if err := b.Sizes.Validate(); err != nil {
 			v.check(false, "deploy.batches", "%v", err)
 		}
@@ -110,7 +110,7 @@ func (p *Plan) validateCaps(v *problems) {
 	}
 }
 
-// Open reports whether a step may begin.
+// Open reports whether a step may begin at time t.
 func (c Caps) Open(t time.Time) bool {
 	return len(c.Windows) == 0 || slices.ContainsFunc(c.Windows, func(w Window) bool { return w.Contains(t) })
 }

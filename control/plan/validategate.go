@@ -28,7 +28,7 @@ func (g *Gate) validate(v *problems, field string) {
 	g.Score.validate(v, field+".score")
 }
 
-// one checks that exactly one is set of what the text names.
+// one checks that exactly one of the named fields is set.
 func (p *problems) one(field, names string, set ...bool) {
 	n := 0
 	for _, is := range set {
@@ -79,7 +79,7 @@ func (h *Headroom) validate(v *problems, field string) {
 	positive(v, field+".p99", h.P99, "a time")
 }
 
-// positive checks what is stated by service or service/colour.
+// positive checks a map from service or service/colour to a value above 0.
 func positive[V float64 | time.Duration](v *problems, field string, values map[string]V, kind string) {
 	for who, n := range values {
 		v.check(n > 0 && replicaName.MatchString(who), field+"."+who, "want service or service/colour, and %s above 0", kind)

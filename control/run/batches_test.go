@@ -12,9 +12,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// batcher restarts what it is told, and keeps how many that were.
+// batcher restarts the processes of each deployment and records their number.
 type batcher struct {
-	*estate
+	*testCluster
 	boots map[string]*sdk.Client
 	said  []string
 	then  func() // is called after the second batch
@@ -43,11 +43,11 @@ func (b *batcher) Deploy(_ context.Context, d Deployment) error {
 	return nil
 }
 
-// A release with batches restarts one process of each service, then more. A runner that
-// takes over in between goes on where the other one was.
+// A release with batches restarts one process of each service first, and then larger batches. A
+// runner that takes over continues after the last batch.
 func TestBatches(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *estate) {
-		b := &batcher{estate: w, boots: map[string]*sdk.Client{}}
+	inWorld(t, func(t *testing.T, w *testCluster) {
+		b := &batcher{testCluster: w, boots: map[string]*sdk.Client{}}
 		defer func() {
 			for _, c := range b.boots {
 				if err := c.Shutdown(context.Background()); err != nil {
@@ -86,11 +86,11 @@ func TestBatches(t *testing.T) {
 func TestBatchInTheEnvironment(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "batch")
 	p := store.Restarting{Service: "order", Host: "h1", PID: 7, Boot: "b1"}
-	d := Deployment{Channel: "checkout", Color: sdk.Blue, Processes: []store.Restarting{p, {Service: "payment", Host: "h2", Address: "10.0.0.2", PID: 8, Boot: "b2"}}}
-	if err := (byPlan{Command: `printf %s "$BLUE_GREEN_BATCH" >` + file}).Deploy(t.Context(), d); err != nil {
+	d := Deployment{Channel: "checkout", Color: sdk.Blue, Fence: 7, Processes: []store.Restarting{p, {Service: "payment", Host: "h2", Address: "10.0.0.2", PID: 8, Boot: "b2"}}}
+	if err := (byPlan{Command: `printf %s "$BLUE_GREEN_FENCE $BLUE_GREEN_BATCH" >` + file}).Deploy(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := os.ReadFile(file); err != nil || string(got) != "order h1 - 7 b1\npayment h2 10.0.0.2 8 b2" {
+	if got, err := os.ReadFile(file); err != nil || string(got) != "7 order h1 - 7 b1\npayment h2 10.0.0.2 8 b2" {
 		t.Errorf("got %q, %v", got, err)
 	}
 }

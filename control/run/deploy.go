@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -15,21 +17,27 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Deployment is one call of a [Deployer].
+// Deployment describes one call of a [Deployer].
 type Deployment struct {
 	Channel  string    `json:"channel"`
 	Release  string    `json:"release"`
 	Color    sdk.Color `json:"color"`
 	Services []string  `json:"services"`
-	// Stage is that of the plan, if it has several.
+	// Stage is the stage of the plan; empty if the plan has no stages.
 	Stage string `json:"stage,omitempty"`
-	// Restore says that the code is that of before the release.
+	// Restore means that the deployment must install the code from before the release.
 	Restore bool `json:"restore,omitempty"`
-	// Processes are those to restart, where the plan has batches; else all of the colour.
+	// Fence is the revision of the release that requests the deployment. It grows with each
+	// deployment and with each other change of the release. A deployment with a lower fence than a
+	// later one is outdated and must stop.
+	Fence int64 `json:"fence,omitempty"`
+	// Processes lists the processes to restart if the plan has batches. Otherwise it is empty, and
+	// all processes of the colour restart.
 	Processes []store.Restarting `json:"processes,omitempty"`
 }
 
-// inBatches calls the deployer once, or for each batch once the one before is back.
+// inBatches calls the deployer once. If the plan has batches, it calls the deployer once per batch,
+// each time after the processes of the previous batch are back.
 func inBatches(ctx context.Context, s *store.Store, deployer Deployer, d Deployment, p plan.Deploy) error {
 	if p.Batches == nil {
 		return deployer.Deploy(ctx, d)
@@ -50,10 +58,26 @@ func inBatches(ctx context.Context, s *store.Store, deployer Deployer, d Deploym
 	}
 }
 
-// byPlan deploys as a plan says.
+// fencedDeployer returns an error instead of starting a deployment, or its next batch, if the
+// release has changed.
+type fencedDeployer struct {
+	runner *Runner
+	rec    *Record
+	next   Deployer
+}
+
+// Deploy implements [Deployer].
+func (f *fencedDeployer) Deploy(ctx context.Context, d Deployment) error {
+	if err := f.runner.upToDate(ctx, f.rec); err != nil {
+		return err
+	}
+	return f.next.Deploy(ctx, d)
+}
+
+// byPlan is the default [Deployer]. It deploys as the plan configures.
 type byPlan plan.Deploy
 
-// maxAnswer is how much of a server's answer is kept for an error.
+// maxAnswer is the number of bytes of a server's response that an error contains.
 const maxAnswer = 400
 
 // Deploy implements [Deployer].
@@ -68,7 +92,10 @@ func (p byPlan) Deploy(ctx context.Context, d Deployment) error {
 	}
 }
 
-// run runs a shell command.
+// deployGrace is how long the processes of a command may take to exit after SIGTERM.
+const deployGrace = 5 * time.Second
+
+// run executes a shell command that deploys.
 func (d Deployment) run(ctx context.Context, command string) error {
 	restore := ""
 	if d.Restore {
@@ -78,10 +105,11 @@ func (d Deployment) run(ctx context.Context, command string) error {
 	for i, p := range d.Processes {
 		lines[i] = p.String()
 	}
-	out, err := shell.Command{Line: command, Env: []string{
+	out, err := shell.Command{Line: command, Grace: deployGrace, Env: []string{
 		"BLUE_GREEN_CHANNEL=" + d.Channel, "BLUE_GREEN_RELEASE=" + d.Release, "BLUE_GREEN_COLOR=" + d.Color.String(),
 		"BLUE_GREEN_SERVICES=" + strings.Join(d.Services, " "), "BLUE_GREEN_RESTORE=" + restore,
 		"BLUE_GREEN_RELEASE_STAGE=" + d.Stage, "BLUE_GREEN_BATCH=" + strings.Join(lines, "\n"),
+		"BLUE_GREEN_FENCE=" + strconv.FormatInt(d.Fence, 10),
 	}}.Output(ctx)
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, out)

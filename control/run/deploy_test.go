@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A deployment is posted to a server, whose refusal says why.
+// A deployment by URL is an HTTP POST. If the server refuses it, the error contains the response.
 func TestDeployByHTTP(t *testing.T) {
 	var got Deployment
 	refuse := false

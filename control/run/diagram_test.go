@@ -11,15 +11,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-var updateDocs = flag.Bool("update", false, "write the diagram of the states into docs/release-states.md")
+var updateDocs = flag.Bool("update", false, "write the diagram of the states into states.md")
 
 const (
-	statesDoc  = "../../docs/release-states.md"
+	statesDoc  = "states.md"
 	statesFrom = "<!-- states: written by go test ./control/run -run TestDiagram -update -->"
 	statesTo   = "<!-- end of states -->"
 )
 
-// diagramPlan has all that a step can have: a hold, a person, both.
+// diagramPlan has every kind of step: with a hold time, with a manual start of the next step, and
+// with both.
 const diagramPlan = `
 apiVersion: bluegreen/v1
 channel: checkout
@@ -35,10 +36,10 @@ balance: {steps: [25], hold: 10s}
 // edge is a change from one status to another.
 type edge struct{ from, to Status }
 
-// wandered is all that can happen to a release.
+// wandered contains all transitions that a release can make.
 type wandered struct {
 	edges map[edge][]Input
-	legal map[plan.Phase][]Input // what people may say in some state of the phase
+	legal map[plan.Phase][]Input // inputs that an operator may give in some state of the phase
 }
 
 func wander(t *testing.T) wandered {
@@ -76,7 +77,7 @@ func wander(t *testing.T) wandered {
 	return x
 }
 
-// mermaid draws the edges; those of what people say have their names in capitals.
+// mermaid draws the transitions. Inputs from operators are in capitals.
 func (x wandered) mermaid() string {
 	var lines []string
 	for e, inputs := range x.edges {
@@ -96,10 +97,10 @@ func (x wandered) mermaid() string {
 		fmt.Sprintf("\n    %s --> [*]\n    %s --> [*]\n", node(Completed), node(GivenUp))
 }
 
-// node is a status as a name that mermaid takes.
+// node returns the status in the form that mermaid accepts as a name.
 func node(s Status) string { return strings.ReplaceAll(string(s), "-", "_") }
 
-// table says what people may say in each phase.
+// table lists the inputs that operators may give in each phase.
 func (x wandered) table() string {
 	var b strings.Builder
 	b.WriteString("| phase |")
@@ -123,7 +124,7 @@ func (x wandered) table() string {
 	return b.String()
 }
 
-// TestDiagram holds the diagram in the documents to what the machine does.
+// TestDiagram checks that the diagram in the documentation matches the machine.
 func TestDiagram(t *testing.T) {
 	x := wander(t)
 	want := statesFrom + "\n\n```mermaid\n" + x.mermaid() + "```\n\n" + x.table() + "\n" + statesTo

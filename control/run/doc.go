@@ -1,7 +1,7 @@
-// Package run takes a release through its plan.
+// Package run executes a release according to its plan.
 //
-// [Machine] is pure: it says what is legal and what is next, and knows neither
-// clock nor network. The state of a release is a document beside the channel's, and
-// every change of it is a compare-and-swap, so that a runner can die at any point and
-// another one goes on.
+// [Machine] is a pure state machine: it defines the legal inputs and the next state, and uses
+// neither clock nor network. states.md shows its states. The state of a release is a document next
+// to the channel's document. Each change of it is a compare-and-swap. Therefore a runner can die at
+// any point, and another runner continues the release.
 package run

@@ -11,45 +11,45 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Checker asks gates; the default is a [gate.Asker].
+// Checker evaluates gates. The default is a [gate.Asker].
 type Checker interface {
-	// Check returns what the gate says. It obeys ctx.
+	// Check returns the gate's answer. It returns early when ctx ends.
 	Check(ctx context.Context, g *plan.Gate, s gate.Subject) gate.Answer
 }
 
-// Said is what a gate has said, for people.
+// Said is one answer of a gate, for display.
 type Said struct {
 	Gate   string
 	Step   string
 	Answer gate.Answer
 }
 
-// String is one line.
+// String returns the answer as one line of text.
 func (s Said) String() string {
 	return fmt.Sprintf("%s gate %s: %s: %s", s.Step, s.Gate, s.Answer.Verdict, s.Answer.Text)
 }
 
-// WithChecker replaces how gates are asked.
+// WithChecker replaces the [Checker] that evaluates gates.
 func WithChecker(c Checker) Option { return optionFunc(func(r *Runner) { r.checker = c }) }
 
-// WithGateObserver sets a function that is called when a gate says something else
-// than before in the step. Several gates are not asked at the same time.
+// WithGateObserver sets a function that is called when the answer of a gate differs from its
+// previous answer in the same step. Calls are never concurrent.
 func WithGateObserver(f func(Said)) Option { return optionFunc(func(r *Runner) { r.told = f }) }
 
-// GateError is a gate that has failed more often than it may, or for too long has
-// had no data or not answered.
+// GateError reports a gate that has failed more often than the plan allows, or that had no data or
+// did not respond for too long.
 type GateError struct {
 	Gate     string
 	Failures int // in a row
 	Answer   gate.Answer
-	// Harmless says that the step was not begun and new code gets no requests by
-	// where the release stands: it stays there until a person says what next.
+	// Harmless means that the release can stay where it is until an operator decides. The step has
+	// not begun. In addition, no requests go to new code, or the gate checks only headroom.
 	Harmless bool
 
 	headroom bool
 }
 
-// Error names the gate and says what it said.
+// Error names the gate and includes its last answer.
 func (e *GateError) Error() string {
 	if e.Answer.Verdict != gate.Fails {
 		return fmt.Sprintf("gate %s: %s for too long: %s", e.Gate, e.Answer.Verdict, e.Answer.Text)
@@ -57,13 +57,13 @@ func (e *GateError) Error() string {
 	return fmt.Sprintf("gate %s has failed %d times in a row: %s", e.Gate, e.Failures, e.Answer.Text)
 }
 
-// settle is how long after a publish the agents have reported what they carry under
-// it: they measure for 5 s, and report within the jitter, 5 s by default.
+// settle is the time after a publish until the processes have reported their traffic under the new
+// rules. They measure for 5 s and report within the jitter, which is 5 s by default.
 const settle = 12 * time.Second
 
-// before asks the gates that stand before the record's step. To refuse the step is
-// enough while the first colour has the old code, or no share. It is enough for
-// headroom at any time: an abort could be more than the other side stands.
+// before evaluates the gates that must pass before the record's step begins. If one fails while the
+// first colour runs the old code or has share 0, it is enough not to begin the step. For a headroom
+// gate that is always enough, because an abort could overload the other colour.
 func (r *Runner) before(ctx context.Context, rec *Record, doc *sdk.Channel) error {
 	step := rec.Step()
 	if len(step.Before) == 0 {
@@ -74,7 +74,7 @@ func (r *Runner) before(ctx context.Context, rec *Record, doc *sdk.Channel) erro
 	if takes == nil {
 		step.Before = slices.DeleteFunc(slices.Clone(step.Before), headroom)
 	} else if slices.ContainsFunc(step.Before, headroom) {
-		// Whoever has published may have another clock.
+		// The clock of the process that has published may differ from this one.
 		if err := r.pause(ctx, min(settle, time.Until(doc.Publish.At.Add(settle)))); err != nil {
 			return err
 		}
@@ -87,7 +87,8 @@ func (r *Runner) before(ctx context.Context, rec *Record, doc *sdk.Channel) erro
 	return err
 }
 
-// takeover is what the step would do; nil if no colour gets more by it.
+// takeover describes the additional traffic that the step sends to a colour. It returns nil if no
+// colour gets more.
 func takeover(step *plan.Step, doc *sdk.Channel) *gate.Takeover {
 	next := step.Share
 	if step.Kind == plan.Close {
@@ -101,18 +102,18 @@ func takeover(step *plan.Step, doc *sdk.Channel) *gate.Takeover {
 	return nil
 }
 
-// asked is a gate while it is asked again and again.
+// asked is the state of a gate that is evaluated repeatedly.
 type asked struct {
 	gate     *plan.Gate
 	next     time.Time
-	without  time.Time // since when it has had no data or answer; zero: it has
+	without  time.Time // start of the period without data or response; zero if there is none
 	failures int
 	passed   bool
 	said     gate.Answer
 }
 
-// gates asks those with the indices until a time has come and all have passed. It
-// returns a *GateError when one has failed too often.
+// gates evaluates the gates with the given indices until all have passed, but at least until the
+// given time. It returns a *GateError if a gate fails too often.
 func (r *Runner) gates(ctx context.Context, rec *Record, indices []int, s gate.Subject, until time.Time) error {
 	var all []*asked
 	for _, i := range indices {
@@ -143,7 +144,7 @@ func (r *Runner) gates(ctx context.Context, rec *Record, indices []int, s gate.S
 	}
 }
 
-// ask asks a gate whose time has come.
+// ask evaluates a gate if its next check is due.
 func (r *Runner) ask(ctx context.Context, a *asked, s gate.Subject) error {
 	if time.Now().Before(a.next) {
 		return nil
@@ -162,7 +163,8 @@ func (r *Runner) ask(ctx context.Context, a *asked, s gate.Subject) error {
 	return a.take(answer)
 }
 
-// take applies the gate's policies to what it says.
+// take applies the gate's policies to an answer. It returns a *GateError if the release must not
+// continue.
 func (a *asked) take(answer gate.Answer) error {
 	policy := a.gate.NoData
 	switch answer.Verdict {

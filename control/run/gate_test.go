@@ -11,7 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-// answers is a checker that says what it was told to, and then passes.
+// answers is a checker that returns the given verdicts first and passes afterwards.
 type answers struct {
 	of    map[string][]gate.Verdict
 	asked []string
@@ -32,8 +32,8 @@ gates:
   - {name: ready, command: none, in: [ramping], before: true}
 `
 
-// released runs a release with the answers to its end, or to an abort.
-func released(t *testing.T, w *estate, a *answers) (rec *Record, seen []Change) {
+// released runs a release with the given answers until it ends, fails or is aborted.
+func released(t *testing.T, w *testCluster, a *answers) (rec *Record, seen []Change) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -54,7 +54,7 @@ func released(t *testing.T, w *estate, a *answers) (rec *Record, seen []Change) 
 }
 
 func TestGatesPass(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *estate) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		a := &answers{of: map[string][]gate.Verdict{"errors": {gate.Fails, gate.NoData, gate.Passes, gate.Fails}, "ready": {gate.NoData, gate.NoData}}}
 		rec, _ := released(t, w, a)
 		if rec.State.Status != Completed {
@@ -75,9 +75,9 @@ func TestGatesPass(t *testing.T) {
 	})
 }
 
-// A gate that fails too often takes everything back to green, and it stays there.
+// A gate that fails too often moves all traffic back to green, where it stays.
 func TestGateFails(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *estate) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		a := &answers{of: map[string][]gate.Verdict{"errors": {gate.Passes, gate.Passes, gate.Fails, gate.Passes, gate.Fails, gate.Fails}}}
 		rec, seen := released(t, w, a)
 		if rec.State.Status != Aborting && rec.State.Status != Aborted {
@@ -91,9 +91,9 @@ func TestGateFails(t *testing.T) {
 	})
 }
 
-// Before anything is done a gate that fails stops the step.
+// A gate that fails before a step prevents the step.
 func TestGateFailsBefore(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *estate) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		_, seen := released(t, w, &answers{of: map[string][]gate.Verdict{"ready": {gate.Fails}}})
 		if got := w.published(); strings.Contains(got, "1:99") {
 			t.Errorf("published\n%s", got)

@@ -13,13 +13,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// until runs a release until it is over, or until it has come to the status.
-func until(t *testing.T, w *estate, text string, at Status, opts ...Option) (*Record, []Change) {
+// until runs a release until it is over or reaches the status.
+func until(t *testing.T, w *testCluster, text string, at Status, opts ...Option) (*Record, []Change) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 12*time.Hour)
 	defer cancel()
 	var seen []Change
-	begun := int64(0) // what was logged up to it is past
+	begun := int64(0) // the last revision that was logged before this call
 	if rec, err := w.runner().Get(t.Context(), "checkout"); err == nil {
 		begun = rec.Revision
 	}
@@ -49,8 +49,8 @@ func many(v gate.Verdict, n int) (all []gate.Verdict) {
 	return all
 }
 
-// A gate server that is down, or has no data, is waited for; after that the plan
-// says what it is.
+// The runner waits for a gate that does not respond or has no data. After that time, the policy in
+// the plan decides.
 func TestGateWithoutAnswer(t *testing.T) {
 	for name, tt := range map[string]struct {
 		policy  string
@@ -65,7 +65,7 @@ func TestGateWithoutAnswer(t *testing.T) {
 		"no data is not no answer":         {"patience: 2m, noAnswer: pass", many(gate.NoData, 100), Aborted},
 		"by default for a minute":          {"bear: 0", many(gate.NoAnswer, 6), Completed},
 	} {
-		inWorld(t, func(t *testing.T, w *estate) {
+		inWorld(t, func(t *testing.T, w *testCluster) {
 			a := &answers{of: map[string][]gate.Verdict{"errors": tt.answers}}
 			rec, seen := until(t, w, shopPlan+"gates: [{name: errors, command: none, "+tt.policy+"}]\n", tt.want, WithChecker(a))
 			if rec.State.Status != tt.want {
@@ -78,7 +78,7 @@ func TestGateWithoutAnswer(t *testing.T) {
 	}
 }
 
-// slow never answers within its time.
+// slow never answers the gate "errors" before its timeout.
 type slow struct{}
 
 func (slow) Check(ctx context.Context, g *plan.Gate, _ gate.Subject) gate.Answer {
@@ -89,9 +89,9 @@ func (slow) Check(ctx context.Context, g *plan.Gate, _ gate.Subject) gate.Answer
 	return gate.Answer{}
 }
 
-// A gate that hangs holds up nobody for longer than its limits, and an abort not at all.
+// A gate that hangs delays a release no longer than its limits, and does not delay an abort.
 func TestSlowGate(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *estate) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		said := make(chan error, 1)
 		r := w.runner(WithChecker(slow{}), WithObserver(func(c Change) {
 			if c.Status == Holding {
@@ -123,7 +123,7 @@ func TestSlowGate(t *testing.T) {
 }
 
 // traffic makes a process start requests.
-func (w *estate) traffic(who string, perSecond int, done <-chan struct{}) {
+func (w *testCluster) traffic(who string, perSecond int, done <-chan struct{}) {
 	w.everySecond(who, done, func(client *sdk.Client) {
 		count := client.Activity().Counter("checkout")
 		for range perSecond {
@@ -133,8 +133,8 @@ func (w *estate) traffic(who string, perSecond int, done <-chan struct{}) {
 	})
 }
 
-// everySecond does something with the client that a process has then.
-func (w *estate) everySecond(who string, done <-chan struct{}, f func(*sdk.Client)) {
+// everySecond calls f each second with the client that the process has at that time.
+func (w *testCluster) everySecond(who string, done <-chan struct{}, f func(*sdk.Client)) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
@@ -150,10 +150,10 @@ func (w *estate) everySecond(who string, done <-chan struct{}, f func(*sdk.Clien
 	}
 }
 
-// Headroom refuses the step before it is done, whoever asks, until a person says to
-// go on; everything stays where it was.
+// A headroom gate stops a step before it begins, until an operator overrides the gate. The traffic
+// does not move.
 func TestHeadroomRefuses(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *estate) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		done := make(chan struct{})
 		defer close(done)
 		go w.traffic("order/green", 100, done)
@@ -182,12 +182,12 @@ func TestHeadroomRefuses(t *testing.T) {
 		if _, err := r.Say(t.Context(), "checkout", Retry, ""); err != nil {
 			t.Fatal(err)
 		}
-		// The next step has the gate again: an override is for one step.
+		// The next step has the gate again, because an override is valid for one step.
 		rec, _ = until(t, w, text, Failed)
 		if rec.State.Status != Failed || len(rec.Overrides) != 0 || !strings.HasSuffix(w.published(), "active 1:3 full:full") {
 			t.Errorf("then %+v, %+v, published\n%s", rec.State, rec.Overrides, w.published())
 		}
-		// Nothing has been deployed: it can be given up without more on green.
+		// Nothing has been deployed, so the release can be given up without more traffic on green.
 		if _, err := r.Say(t.Context(), "checkout", GiveUp, ""); err != nil {
 			t.Fatal(err)
 		}
@@ -197,9 +197,9 @@ func TestHeadroomRefuses(t *testing.T) {
 	})
 }
 
-// draws is a process where requests enter: each gets its colour, by the share that
-// the process follows or by another one.
-func (w *estate) draws(who string, perSecond int, share func(*sdk.Channel) sdk.PerColor[int], done <-chan struct{}) {
+// draws simulates a process where requests enter. It assigns a colour to each request, by the share
+// in the rules or by another one.
+func (w *testCluster) draws(who string, perSecond int, share func(*sdk.Channel) sdk.PerColor[int], done <-chan struct{}) {
 	random := rand.New(rand.NewPCG(1, 2))
 	w.everySecond(who, done, func(client *sdk.Client) {
 		ch := client.Rules().Channel("checkout")
@@ -219,8 +219,8 @@ func (w *estate) draws(who string, perSecond int, share func(*sdk.Channel) sdk.P
 	})
 }
 
-// A step is over when the requests split as it says; where they do not, the new
-// code loses what it has.
+// A step is complete when the measured split of requests matches the share. If it does not match,
+// the release is aborted once the new code has traffic.
 func TestSplitIsMeasured(t *testing.T) {
 	for name, tt := range map[string]struct {
 		share func(*sdk.Channel) sdk.PerColor[int]
@@ -236,7 +236,7 @@ func TestSplitIsMeasured(t *testing.T) {
 		}, Aborted},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *estate) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
 				done := make(chan struct{})
 				defer close(done)
 				go w.draws("order/green", 100, tt.share, done)
@@ -255,9 +255,9 @@ func TestSplitIsMeasured(t *testing.T) {
 	}
 }
 
-// What processes log for the new code stops a release.
+// Error logs of processes with the new code abort a release.
 func TestErrorLogsStop(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *estate) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		done := make(chan struct{})
 		defer close(done)
 		go w.everySecond("payment/blue", done, func(client *sdk.Client) {
@@ -274,11 +274,11 @@ func TestErrorLogsStop(t *testing.T) {
 	})
 }
 
-// New processes are opened once they are warm; before that nothing has moved, and a
-// person decides.
+// New processes get traffic only after they are warm. If they do not become warm, the step fails
+// before any traffic moves, and an operator decides.
 func TestWarmUp(t *testing.T) {
 	for patience, want := range map[string]Status{"5m": Completed, "20s": Failed} {
-		inWorld(t, func(t *testing.T, w *estate) {
+		inWorld(t, func(t *testing.T, w *testCluster) {
 			rec, _ := until(t, w, shopPlan+"gates: [{name: warm, warmUp: {uptime: 2m}, patience: "+patience+"}]\n", want)
 			if rec.State.Status != want {
 				t.Errorf("%s: ended as %+v", patience, rec.State)
@@ -290,10 +290,10 @@ func TestWarmUp(t *testing.T) {
 	}
 }
 
-// A gate that fails while both colours have the old code does not send everything to
-// one of them.
+// If a gate fails while both colours run the old code, the release does not move all traffic to one
+// of them.
 func TestGateFailsWhileDraining(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *estate) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		a := &answers{of: map[string][]gate.Verdict{"errors": {gate.Fails}}}
 		rec, _ := until(t, w, shopPlan+"gates: [{name: errors, command: none, in: [draining]}]\n", Failed, WithChecker(a))
 		if rec.State.Status != Failed || !strings.HasSuffix(w.published(), "active 1:3 full:full") {
@@ -302,10 +302,10 @@ func TestGateFailsWhileDraining(t *testing.T) {
 	})
 }
 
-// What the new code does not stand is not tried, and what it has it keeps: there is
-// nothing wrong with it.
+// If the new code has no headroom for the next step, the step does not begin. The new code keeps
+// its present traffic, because it is healthy.
 func TestHeadroomRefusesNewCode(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *estate) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		done := make(chan struct{})
 		defer close(done)
 		go w.traffic("order/green", 100, done)

@@ -7,30 +7,31 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-// Status says what a release is waiting for.
+// Status is the condition of a release between two inputs.
 type Status string
 
-// The statuses.
+// The statuses of a release.
 const (
-	Running   Status = "running"   // the step is being done
-	Holding   Status = "holding"   // the step is done; its time runs, or its gates
-	Waiting   Status = "waiting"   // the step is done; a person lets the next one begin
-	Paused    Status = "paused"    // by a person
-	Failed    Status = "failed"    // the step could not be done; a person says what next
-	Aborting  Status = "aborting"  // everything goes to the colour with the old code
-	Aborted   Status = "aborted"   // everything is there, and stays until a person says what next
-	Completed Status = "completed" // the release is over: all have the new code
-	GivenUp   Status = "given-up"  // the release is over: all have the old code
+	Running   Status = "running"   // the step is in progress
+	Holding   Status = "holding"   // the step is done; its hold time or its gates are pending
+	Waiting   Status = "waiting"   // the step is done; an operator must start the next one
+	Paused    Status = "paused"    // by an operator
+	Failed    Status = "failed"    // the step could not be done; an operator must decide
+	Aborting  Status = "aborting"  // all traffic is moving to the colour with the old code
+	Aborted   Status = "aborted"   // all traffic is on the old code, until an operator decides
+	Completed Status = "completed" // the release is over: both colours have the new code
+	GivenUp   Status = "given-up"  // the release is over: both colours have the old code
 )
 
-// State is how far a release is. It is a value: Machine makes the next one.
+// State is the progress of a release. It is a value: [Machine.Next] returns the next one.
 type State struct {
 	Status Status `json:"status" yaml:"status"`
-	// At is the index of the step, in the plan's or in the way back.
+	// At is the index of the step in the plan's steps, or in the steps of the way back.
 	At int `json:"at" yaml:"at"`
-	// Back says that the steps are those of the way back.
+	// Back means that the release is on the way back: At counts the steps that restore the old
+	// code.
 	Back bool `json:"back,omitempty" yaml:"back,omitempty"`
-	// Deployed says that a deployment to the first colour has begun.
+	// Deployed means that a deployment to the first colour has begun.
 	Deployed bool `json:"deployed,omitempty" yaml:"deployed,omitempty"`
 	// Was is the status before a pause.
 	Was Status `json:"was,omitempty" yaml:"was,omitempty"`
@@ -38,38 +39,38 @@ type State struct {
 	Why string `json:"why,omitempty" yaml:"why,omitempty"`
 }
 
-// Over reports whether nothing follows any more.
+// Over reports whether the release has ended.
 func (s State) Over() bool { return s.Status == Completed || s.Status == GivenUp }
 
-// Input is what happens to a release.
+// Input is an event that can change the state of a release.
 type Input string
 
-// What the runner reports.
+// Inputs from the runner.
 const (
-	Done    Input = "done"     // of the step, or of the abort
+	Done    Input = "done"     // the step or the abort is complete
 	Fail    Input = "fail"     // the step or the abort could not be done
-	Elapsed Input = "elapsed"  // the time of the step is over and its gates have passed
+	Elapsed Input = "elapsed"  // the step's hold time is over and its gates have passed
 	GateBad Input = "gate-bad" // a gate has failed
 )
 
-// What people say.
+// Inputs from operators.
 const (
-	Continue Input = "promote" // let the next step begin
+	Continue Input = "promote" // start the next step
 	Pause    Input = "pause"
 	Resume   Input = "resume"
-	Retry    Input = "retry" // the step that failed; after an abort: from the deployment
+	Retry    Input = "retry" // repeat the failed step; after an abort: start again from the deployment
 	Abort    Input = "abort"
-	GiveUp   Input = "give-up"  // after an abort, or a step of draining that failed: back to the old code
-	Override Input = "override" // go on without a gate, see [Runner.Override]
+	GiveUp   Input = "give-up"  // after an abort, or after a failed step of draining: return to the old code
+	Override Input = "override" // continue without a gate, see [Runner.Override]
 )
 
-// People is what people say.
+// People lists the inputs that [Runner.Say] accepts from operators.
 var People = []Input{Continue, Pause, Resume, Retry, Abort, GiveUp}
 
-// ErrIllegal is wrapped by the error for an input that the state does not take.
+// ErrIllegal is wrapped by the error for an input that the present state does not accept.
 var ErrIllegal = errors.New("not possible now")
 
-// Machine is what is legal in a release. It is immutable.
+// Machine defines the legal inputs and the next states of a release. It is immutable.
 type Machine struct {
 	plan  *plan.Plan
 	steps []plan.Step
@@ -78,10 +79,10 @@ type Machine struct {
 // New returns the machine of a plan.
 func New(p *plan.Plan) *Machine { return &Machine{plan: p, steps: p.Steps()} }
 
-// Begin is the first state.
+// Begin returns the first state of a release.
 func (m *Machine) Begin() State { return State{Status: Running} }
 
-// Steps returns the steps that the state is in.
+// Steps returns the steps of the plan, or those of the way back if the state is on it.
 func (m *Machine) Steps(s State) []plan.Step {
 	if s.Back {
 		return m.plan.Return(s.Deployed)
@@ -89,20 +90,20 @@ func (m *Machine) Steps(s State) []plan.Step {
 	return m.steps
 }
 
-// Step returns the step that the state is at.
+// Step returns the step of the state.
 func (m *Machine) Step(s State) plan.Step { return m.Steps(s)[s.At] }
 
-// Fences reports whether what the state asks for must leave its fence in the
-// channel's document even if the document is as it should be: a runner that slept
-// in an earlier step could still publish otherwise. The way back may begin while one
-// still takes the colour out.
+// Fences reports whether the work for the state must write its fence into the channel's document
+// even if the document needs no other change. Without the fence, a runner that was suspended in an
+// earlier step could still publish. The way back needs the fence as well: when it begins, another
+// runner may still take the colour out.
 func (m *Machine) Fences(s State) bool {
 	kind := m.Step(s).Kind
 	return s.Status == Aborting || kind == plan.Finish || s.Back && kind == plan.Open
 }
 
-// Next returns the state after an input, or an error that wraps [ErrIllegal] and
-// says why the state does not take it.
+// Next returns the state after an input. If the state does not accept the input, the error wraps
+// [ErrIllegal] and gives the reason.
 func (m *Machine) Next(s State, in Input) (State, error) {
 	refuse := func(format string, args ...any) (State, error) {
 		return s, fmt.Errorf("%s: %w: %s", in, ErrIllegal, fmt.Sprintf(format, args...))
@@ -120,7 +121,7 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 		if s.Status == Running {
 			s.Status = Failed
 		}
-		return s, nil // an abort is tried again
+		return s, nil // the runner retries an abort
 	case Elapsed:
 		if s.Status != Holding {
 			return refuse("the release is %s", s.Status)
@@ -186,7 +187,7 @@ func (m *Machine) done(s State, refuse refusal) (State, error) {
 	return s, nil
 }
 
-// advance goes to the next step, or waits for a person before it.
+// advance moves the state to the next step, or to Waiting if an operator must start that step.
 func (m *Machine) advance(s State) State {
 	if s.Status == Holding && m.Step(s).Manual {
 		s.Status = Waiting
@@ -220,7 +221,7 @@ func (m *Machine) retry(s State, refuse refusal) (State, error) {
 	return refuse("the release is %s", s.Status)
 }
 
-// abort is legal until the second colour gets new code, and in the way back.
+// abort accepts an abort until the second colour gets new code, and on the way back.
 func (m *Machine) abort(s State, in Input, refuse refusal) (State, error) {
 	switch {
 	case s.Status == Aborting || s.Status == Aborted:
@@ -229,12 +230,12 @@ func (m *Machine) abort(s State, in Input, refuse refusal) (State, error) {
 		return refuse("the release is %s", s.Status)
 	}
 	switch step := m.Step(s); {
-	case step.Kind == plan.Activate: // nothing has moved yet
+	case step.Kind == plan.Activate: // the channel has not changed yet
 		back := State{Status: Running, Back: true}
 		back.At = len(m.Steps(back)) - 1
 		return back, nil
 	case in == GateBad && (step.Phase == plan.Draining || step.Phase == plan.Returning):
-		// All have the old code: everything on one side makes nothing better.
+		// Both colours run the old code. Sending all traffic to one of them does not help.
 		s.Status = Failed
 		return s, nil
 	case step.Phase == plan.Returning && step.Kind == plan.Finish:

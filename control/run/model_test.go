@@ -12,16 +12,17 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The model: one release with its two documents, two runners that can be killed
-// and go on between any two writes, and people who say anything at any time. All
-// reachable states are visited.
+// The model consists of one release with its two documents, two runners, and operators. A runner
+// can be killed or suspended between any two writes. Operators give any input at any time. The test
+// visits all reachable states.
 //
-// A runner reads the release's state once and then works on the step: each of its
-// publishes is a compare-and-swap on the channel's document, whose fence must not
-// be above the revision of the state that the runner has read.
+// A runner reads the state of the release once and then works on the step. Each of its publishes is
+// a compare-and-swap on the channel's document. The fence in that document must not be higher than
+// the revision of the state that the runner has read.
 
-// world is one state of everything. It is comparable: revisions are ranks.
-type world struct {
+// modelState is one state of the whole model. It is comparable, because revisions are replaced by their
+// ranks.
+type modelState struct {
 	state   State
 	rev     int8 // of state
 	channel channel
@@ -35,7 +36,7 @@ type channel struct {
 	fence        int8
 }
 
-// runner is what one runner has in its memory.
+// runner is the memory of one runner.
 type runner struct {
 	busy  bool
 	state State
@@ -57,17 +58,17 @@ func (c channel) of(ch *sdk.Channel) channel {
 	return channel{ch.IsActive(), ch.Stage.Blue, ch.Stage.Green, ch.Share.Blue, ch.Share.Green, c.fence}
 }
 
-// rules are what a variant of the protocol leaves out.
+// rules lists the parts of the protocol that a variant omits.
 type rules struct {
-	noFence    bool // publishes do not look at the fence
-	lazyAbort  bool // an abort that has nothing to do publishes nothing
-	bareAbort  bool // an abort does not bring the other colour in first
+	noFence    bool // publishes ignore the fence
+	lazyAbort  bool // an abort that needs no change publishes nothing
+	bareAbort  bool // an abort does not open the other colour first
 	everybody  bool // a runner writes the state without a compare-and-swap
-	abortAnyAt bool // an abort is taken after the second colour has new code
+	abortAnyAt bool // an abort is accepted after the second colour has new code
 }
 
-// publish is what the store's operation for the step publishes next; nil: the
-// operation is over.
+// publish returns the next document that the store's operation for the step publishes; nil if the
+// operation is complete.
 func publish(m *Machine, s State, ch *sdk.Channel, r rules) (*sdk.Channel, error) {
 	first := m.plan.First
 	if s.Status == Aborting {
@@ -127,15 +128,15 @@ func publishAbort(ch *sdk.Channel, first sdk.Color, r rules) (*sdk.Channel, erro
 
 var errBroken = errors.New("broken")
 
-// steps returns all worlds that can follow.
-func (w world) steps(m *Machine, r rules) ([]world, error) {
-	var next []world
+// steps returns all possible next worlds.
+func (w modelState) steps(m *Machine, r rules) ([]modelState, error) {
+	var next []modelState
 	for _, in := range People {
 		if s, ok := m.take(w.state, in, r); ok {
 			next = append(next, w.write(s))
 		}
 	}
-	for _, in := range []Input{Elapsed, GateBad, Override} { // what a runner finds that is up to date, and a person
+	for _, in := range []Input{Elapsed, GateBad, Override} { // from an up-to-date runner, and from an operator
 		if s, ok := m.take(w.state, in, r); ok {
 			next = append(next, w.write(s))
 		}
@@ -172,8 +173,8 @@ func (m *Machine) take(s State, in Input, r rules) (State, bool) {
 	return next, err == nil
 }
 
-// work is one write of a runner.
-func (w world) work(m *Machine, i int, r rules) ([]world, error) {
+// work returns the worlds after one write of a runner.
+func (w modelState) work(m *Machine, i int, r rules) ([]modelState, error) {
 	me := w.runners[i]
 	ch := w.channel.document()
 	doc, err := publish(m, me.state, ch, r)
@@ -183,15 +184,15 @@ func (w world) work(m *Machine, i int, r rules) ([]world, error) {
 			return nil, fmt.Errorf("%w: %s at %+v refused: %w", errBroken, m.Step(me.state), w.channel, err)
 		}
 		w.runners[i] = runner{}
-		return []world{w}, nil
+		return []modelState{w}, nil
 	}
 	fenced := w.channel.fence > me.rev && !r.noFence
 	switch {
 	case fenced:
 		w.runners[i] = runner{}
-		return []world{w}, nil
+		return []modelState{w}, nil
 	case doc == nil && m.Fences(me.state) && w.channel.fence != me.rev && !r.lazyAbort:
-		doc = ch // the same once more, with the fence
+		doc = ch // the same content again, with the fence
 		fallthrough
 	case doc != nil:
 		if err := store.Check(ch, bump(ch, doc), store.Proof{Serving: sdk.Both[int64](1), Claimed: true}); err != nil {
@@ -202,12 +203,12 @@ func (w world) work(m *Machine, i int, r rules) ([]world, error) {
 		}
 		w.channel = w.channel.of(doc)
 		w.channel.fence = me.rev
-		return []world{w}, nil
+		return []modelState{w}, nil
 	}
-	// Nothing left to publish: the state goes on.
+	// There is nothing left to publish: the state advances.
 	w.runners[i] = runner{}
 	if stale && !r.everybody {
-		return []world{w}, nil
+		return []modelState{w}, nil
 	}
 	if step := m.Step(me.state); me.state.Status == Running && step.Kind == plan.DeployTo && w.channel.document().Stage.Of(step.Color) != sdk.Out {
 		return nil, fmt.Errorf("%w: deployed to %s, which is %+v", errBroken, step.Color, w.channel)
@@ -220,7 +221,7 @@ func (w world) work(m *Machine, i int, r rules) ([]world, error) {
 	if f, err := m.Next(me.state, Fail); err == nil {
 		failed = w.write(f)
 	}
-	return []world{w.write(s), failed}, nil
+	return []modelState{w.write(s), failed}, nil
 }
 
 func bump(from, to *sdk.Channel) *sdk.Channel {
@@ -229,8 +230,8 @@ func bump(from, to *sdk.Channel) *sdk.Channel {
 	return c
 }
 
-// allowed judges a publish by what must hold.
-func (w world) allowed(m *Machine, me runner, doc *sdk.Channel) error {
+// allowed checks a publish against the invariants of a release.
+func (w modelState) allowed(m *Machine, me runner, doc *sdk.Channel) error {
 	first := m.plan.First
 	now := w.channel.document()
 	switch {
@@ -248,14 +249,14 @@ func (w world) allowed(m *Machine, me runner, doc *sdk.Channel) error {
 
 func serving(ch *sdk.Channel, c sdk.Color) bool { return ch.Stage.Of(c) >= sdk.Registered }
 
-func (w world) write(s State) world {
+func (w modelState) write(s State) modelState {
 	w.state = s
 	w.rev = 100
 	return w
 }
 
-// ranked makes the revisions small: only their order matters.
-func (w world) ranked() world {
+// ranked replaces the revisions by their ranks: only their order matters.
+func (w modelState) ranked() modelState {
 	all := []int8{w.rev, w.channel.fence}
 	for _, r := range w.runners {
 		if r.busy {
@@ -272,7 +273,7 @@ func (w world) ranked() world {
 			rank(&w.runners[i].rev)
 		}
 	}
-	if lessRunner(w.runners[1], w.runners[0]) { // the runners are alike
+	if lessRunner(w.runners[1], w.runners[0]) { // the runners are interchangeable
 		w.runners[0], w.runners[1] = w.runners[1], w.runners[0]
 	}
 	return w
@@ -295,14 +296,14 @@ func compareBool(a, b bool) int {
 	return 1
 }
 
-// explore visits everything that can happen. It returns the number of states, and
-// the first thing that must not be, with the way there.
+// explore visits all reachable states. It returns their number and the first violation, with the
+// path to it.
 func explore(m *Machine, r rules) (int, error) {
-	start := world{state: m.Begin(), channel: channel{blue: sdk.Full, green: sdk.Full, shareB: 1, shrG: 1}}
-	from := map[world]world{start: start}
-	queue := []world{start}
-	before := map[world][]world{}
-	var ends []world
+	start := modelState{state: m.Begin(), channel: channel{blue: sdk.Full, green: sdk.Full, shareB: 1, shrG: 1}}
+	from := map[modelState]modelState{start: start}
+	queue := []modelState{start}
+	before := map[modelState][]modelState{}
+	var ends []modelState
 	for len(queue) > 0 {
 		w := queue[0]
 		queue = queue[1:]
@@ -324,7 +325,7 @@ func explore(m *Machine, r rules) (int, error) {
 			}
 		}
 	}
-	reach := map[world]bool{}
+	reach := map[modelState]bool{}
 	for len(ends) > 0 {
 		w := ends[len(ends)-1]
 		ends = ends[:len(ends)-1]
@@ -342,7 +343,7 @@ func explore(m *Machine, r rules) (int, error) {
 	return len(from), nil
 }
 
-func way(from map[world]world, w world) string {
+func way(from map[modelState]modelState, w modelState) string {
 	text := ""
 	for {
 		text = fmt.Sprintf("  %+v\n", w) + text
@@ -374,7 +375,7 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// What is left out of the protocol is found by the model.
+// The model detects each omission in the protocol.
 func TestModelFinds(t *testing.T) {
 	for name, r := range map[string]rules{
 		"publishes without the fence":                   {noFence: true},

@@ -6,23 +6,23 @@ import (
 	"strings"
 )
 
-// WithDecidedOn names the revision of the release on which a person has decided what
-// [Runner.Say] and [Runner.Override] are given: they refuse with a [MovedError] if the
-// release is another one by now. To pause or abort is refused only if a person has
-// said something since.
+// WithDecidedOn sets the revision of the release that an operator saw when deciding on the input to
+// [Runner.Say] or [Runner.Override]. Both return a [MovedError] if the release has changed since.
+// Pause and Abort are refused only if something other than the normal progress of the steps has
+// changed it.
 func WithDecidedOn(revision int64) Option {
 	return optionFunc(func(r *Runner) { r.decided = revision })
 }
 
-// MovedError is the refusal of what a person has decided on an earlier revision of a
+// MovedError reports that an input was refused because it was decided on an earlier revision of the
 // release, see [WithDecidedOn].
 type MovedError struct {
 	Channel string
-	At      int64    // the revision that was decided on
-	Since   []Change // what has happened, as far as it is kept
+	At      int64    // the revision that the decision was based on
+	Since   []Change // the changes after it, as far as the log contains them
 }
 
-// Error names what has happened since.
+// Error lists the changes since the decision.
 func (e *MovedError) Error() string {
 	texts := make([]string, len(e.Since))
 	for i, c := range e.Since {
@@ -31,8 +31,8 @@ func (e *MovedError) Error() string {
 	return fmt.Sprintf("release of %s has moved on since revision %d: %s", e.Channel, e.At, strings.Join(texts, "; "))
 }
 
-// movedSince refuses an input that was decided on another revision than the record's;
-// 0 is any.
+// movedSince returns a [MovedError] if the input was decided on another revision than the record's.
+// If at is 0, it accepts any revision.
 func (r *Record) movedSince(at int64, in Input) error {
 	if at == 0 || at == r.Revision {
 		return nil
@@ -46,7 +46,7 @@ func (r *Record) movedSince(at int64, in Input) error {
 	byItself := len(since) > 0 && !slices.ContainsFunc(since, func(c Change) bool {
 		return c.Input != Done && c.Input != Elapsed && c.Input != Fail
 	})
-	if byItself && (in == Pause || in == Abort) { // means the same a step later, and must not come too late
+	if byItself && (in == Pause || in == Abort) { // both still mean the same one step later, and must not come too late
 		return nil
 	}
 	return &MovedError{Channel: r.Channel, At: at, Since: since}

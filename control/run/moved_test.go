@@ -12,7 +12,7 @@ func TestMovedSince(t *testing.T) {
 		name string
 		at   int64
 		in   Input
-		want string // what is named; "": it may be done
+		want string // part of the error; "": no error
 	}{
 		{"whatever the revision", 0, Continue, ""},
 		{"the present one", 7, Continue, ""},

@@ -4,45 +4,45 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"os"
 	"path"
 	"strconv"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// WithLogger sets where a runner says what harms no release, such as a message
-// that could not be sent; the default is [slog.Default].
+// WithLogger sets the logger for problems that do not harm a release, such as a message that could
+// not be sent. The default is [slog.Default].
 func WithLogger(l *slog.Logger) Option { return optionFunc(func(r *Runner) { r.log = l }) }
 
-// newsLimit is how long a runner that ends goes on sending.
+// newsLimit is how long a runner that exits continues to send messages.
 const newsLimit = 10 * time.Second
 
-// news tells those whom the plan names what happens to one release. It is not safe
-// for concurrent use.
+// news sends the events of one release to the receivers in its plan. It is not safe for concurrent
+// use.
 type news struct {
 	log    *slog.Logger
 	sender *notify.Sender
 	seen   int64
 }
 
-// tell sends what the record's log has that was not sent yet. A runner that takes a
-// release over begins with the last change, which the one before may have died
-// over; the message has the same ID if it has not.
+// tell sends the changes in the record's log that were not sent yet. A runner that takes over a
+// release starts with the last change, because the previous runner may have died before it sent the
+// message. If that message was sent, the second one has the same ID.
 func (n *news) tell(rec *Record) {
 	if len(rec.plan.Notify) == 0 || len(rec.Log) == 0 {
 		return
 	}
 	if n.sender == nil {
 		var err error
-		n.sender, err = notify.Open(rec.plan.Notify, os.LookupEnv, notify.WithFailed(func(m notify.Message, host string, err error) {
+		n.sender, err = notify.Open(rec.plan.Notify, value.LookupEnv, notify.WithFailed(func(m notify.Message, host string, err error) {
 			n.log.Warn("release: a message was not sent", "to", host, "id", m.ID, "error", err)
 		}))
 		if err != nil {
-			n.log.Warn("release: somebody is not told", "channel", rec.Channel, "error", err)
+			n.log.Warn("release: a notification was not delivered", "channel", rec.Channel, "error", err)
 		}
 		n.seen = rec.Log[len(rec.Log)-1].Revision - 1
 	}
@@ -70,8 +70,8 @@ func (n *news) close() {
 	n.sender.Close(ctx)
 }
 
-// messages are the events of one change; next is the step that the release is at
-// after it.
+// messages returns one message for each event of a change. next is the step of the release after
+// the change.
 func messages(rec *Record, c Change, next string) []notify.Message {
 	var all []notify.Message
 	for _, e := range events(c) {
@@ -92,7 +92,7 @@ func messages(rec *Record, c Change, next string) []notify.Message {
 	return all
 }
 
-// events are those that a change stands for, in their order.
+// events returns the events that a change causes, in their order.
 func events(c Change) []plan.Event {
 	var all []plan.Event
 	switch c.Input {
@@ -106,7 +106,7 @@ func events(c Change) []plan.Event {
 		}
 	case Fail:
 		if c.Status != Failed {
-			return nil // an abort is tried again every few seconds
+			return nil // the runner retries an abort every few seconds
 		}
 		all = append(all, plan.StepFailed)
 	case GateBad:

@@ -52,7 +52,7 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-// begun is a release that has just begun, of a plan with more lines.
+// begun returns a release that has just begun, from a plan with additional lines.
 func begun(t *testing.T, lines string) *Record {
 	t.Helper()
 	s := store.New(store.NewMemory())
@@ -66,7 +66,7 @@ func begun(t *testing.T, lines string) *Record {
 	return rec
 }
 
-// A runner sends what it sees, one that takes over begins with the last change.
+// A runner sends the changes that it sees. A runner that takes over starts with the last change.
 func TestNews(t *testing.T) {
 	var mu sync.Mutex
 	var got []notify.Message
@@ -103,12 +103,12 @@ func TestNews(t *testing.T) {
 	if text := strings.Join(ids, " "); text != want {
 		t.Errorf("got %s\nwant %s", text, want)
 	}
-	if len(got) > 0 && got[0].Text != "checkout: release r1: begun: activate (running, by ann): because" || got[0].Note != "ticket-7" {
+	if len(got) > 0 && (got[0].Text != "checkout: release r1: begun: activate (running, by ann): because" || got[0].Note != "ticket-7") {
 		t.Errorf("got %+v", got[0])
 	}
 }
 
-// Who cannot be told does not keep a release from its way.
+// A receiver that cannot be notified does not stop a release.
 func TestNewsToNobody(t *testing.T) {
 	rec := begun(t, "notify: [{url: 'http://127.0.0.1:1', events: [finished]}, {url: 'http://127.0.0.1:1', secretFromEnv: BLUEGREEN_TEST_UNSET}]\n")
 	var log strings.Builder

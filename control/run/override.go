@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Overridden is a gate that the present step goes on without.
+// Overridden is a gate that an operator has disabled for the present step.
 type Overridden struct {
 	Gate string    `yaml:"gate" json:"gate"`
 	By   string    `yaml:"by" json:"by"`
@@ -20,7 +20,7 @@ type Overridden struct {
 	At   time.Time `yaml:"at" json:"at"`
 }
 
-// String is one line for people.
+// String returns the override as one line of text.
 func (o Overridden) String() string {
 	return fmt.Sprintf("gate %s is overridden by %s: %s", o.Gate, o.By, o.Why)
 }
@@ -28,13 +28,13 @@ func (o Overridden) String() string {
 // ErrNoReason is wrapped by the error for an override without a reason.
 var ErrNoReason = errors.New("an override needs a reason")
 
-// overridden reports whether a person has said to go on without the gate.
+// overridden reports whether an operator has disabled the gate for the present step.
 func (r *Record) overridden(gate string) bool {
 	return slices.ContainsFunc(r.Overrides, func(o Overridden) bool { return o.Gate == gate })
 }
 
-// Gates are the names of the gates of the present step, before it and while it
-// holds.
+// Gates returns the names of the gates of the present step: those before it and those during its
+// hold time.
 func (r *Record) Gates() (names []string) {
 	step := r.Step()
 	for _, i := range append(slices.Clone(step.Before), step.Gates...) {
@@ -45,7 +45,7 @@ func (r *Record) Gates() (names []string) {
 	return names
 }
 
-// Gate is the plan's gate of a name; nil if it has none.
+// Gate returns the plan's gate with the name; nil if there is none.
 func (r *Record) Gate(name string) *plan.Gate {
 	for i := range r.plan.Gates {
 		if r.plan.Gates[i].Name == name {
@@ -55,9 +55,9 @@ func (r *Record) Gate(name string) *plan.Gate {
 	return nil
 }
 
-// Override lets the present step, and no other, go on without a gate. A step that
-// the gate has stopped is to be tried again as well, see [Retry]. The error wraps
-// [ErrNoReason] if why is empty and [ErrIllegal] if the step has no such gate.
+// Override disables a gate for the present step only. If the gate has already stopped the step, the
+// step needs a [Retry] as well. The error wraps [ErrNoReason] if why is empty and [ErrIllegal] if
+// the step has no such gate.
 func (r *Runner) Override(ctx context.Context, channel, gate, why string) (*Record, error) {
 	if strings.TrimSpace(why) == "" {
 		return nil, fmt.Errorf("gate %s: %w", gate, ErrNoReason)
@@ -83,7 +83,7 @@ func (r *Runner) Override(ctx context.Context, channel, gate, why string) (*Reco
 	}
 }
 
-// cut shortens what a person or a server says to what a record can keep.
+// cut shortens a reason to maxWhy bytes, so that the record can store it.
 func cut(why string) string {
 	if len(why) <= maxWhy {
 		return why

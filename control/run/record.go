@@ -13,34 +13,34 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Prefix + channel names the document that keeps a channel's release.
+// Prefix + channel is the ID of the document that stores a channel's release.
 const Prefix = "bluegreen.release."
 
-// Errors that callers tell apart with errors.Is.
+// Errors to test with [errors.Is].
 var (
 	ErrNoRelease = errors.New("no release")
 	ErrRuns      = errors.New("a release runs already")
 	ErrNotPassed = errors.New("has not passed")
 )
 
-// Record is a release as it is kept beside its channel.
+// Record is the stored state of a release.
 type Record struct {
 	APIVersion string `yaml:"apiVersion" json:"apiVersion"`
 	Channel    string `yaml:"channel" json:"channel"`
-	// Revision grows with each change. It is the fence of what is published under it.
+	// Revision grows with each change. It is the fence of everything that is published under it.
 	Revision int64     `yaml:"revision" json:"revision"`
 	State    State     `yaml:"state" json:"state"`
-	Since    time.Time `yaml:"since" json:"since"` // of the state
-	// Base is the revision of the channel's document when the release came to its state:
-	// what is published by hand after it is not what the release goes on from.
+	Since    time.Time `yaml:"since" json:"since"` // when the state began
+	// Base is the revision of the channel's document when the release entered its state. If an
+	// operator changes the channel by hand after it, the step fails instead of undoing that change.
 	Base int64 `yaml:"base" json:"base"`
-	// Plan is the file's text: changing the file does not change a release that runs.
+	// Plan is the text of the plan file. Changes to the file do not affect a release that has
+	// begun.
 	Plan string `yaml:"plan" json:"plan"`
-	// Stage is the plan's that this is the release of; "" if it has none.
+	// Stage is the stage of the plan that this release executes; "" if the plan has no stages.
 	Stage string   `yaml:"stage,omitempty" json:"stage,omitempty"`
 	Log   []Change `yaml:"log,omitempty" json:"log,omitempty"`
-	// Overrides are the gates of the present step that people have said to go on
-	// without.
+	// Overrides lists the gates that operators have disabled for the present step.
 	Overrides []Overridden `yaml:"overrides,omitempty" json:"overrides,omitempty"`
 
 	text    string
@@ -48,18 +48,18 @@ type Record struct {
 	machine *Machine
 }
 
-// Change is one input to a release.
+// Change is one input to a release and its result.
 type Change struct {
 	Revision int64     `yaml:"revision" json:"revision"`
 	At       time.Time `yaml:"at" json:"at"`
 	By       string    `yaml:"by" json:"by"`
 	Input    Input     `yaml:"input" json:"input"`
 	Why      string    `yaml:"why,omitempty" json:"why,omitempty"`
-	Step     string    `yaml:"step" json:"step"`     // at which it came
-	Status   Status    `yaml:"status" json:"status"` // after it
+	Step     string    `yaml:"step" json:"step"`     // before the change
+	Status   Status    `yaml:"status" json:"status"` // after the change
 }
 
-// String is one line for people.
+// String returns the change as one line of text.
 func (c Change) String() string {
 	text := fmt.Sprintf("%s %s: %s by %s", c.Step, c.Input, c.Status, c.By)
 	if c.Why != "" {
@@ -68,28 +68,28 @@ func (c Change) String() string {
 	return text
 }
 
-// maxLog is how many changes are kept, and maxWhy how long a reason may be.
+// maxLog is the number of changes that a record keeps, and maxWhy the length of a reason in bytes.
 const (
 	maxLog = 200
 	maxWhy = 500
 )
 
-// Machine returns the machine of the release.
+// Machine returns the state machine of the release.
 func (r *Record) Machine() *Machine { return r.machine }
 
-// Release is the release's name.
+// Release returns the name of the release.
 func (r *Record) Release() string { return r.plan.Release }
 
-// First is the colour that gets the new code first.
+// First returns the colour that gets the new code first.
 func (r *Record) First() sdk.Color { return r.plan.First }
 
-// Passed is nil if the stage of a plan's text is completed by this release: the next
-// one may begin. The error wraps [ErrNotPassed] and says why not.
+// Passed returns nil if this release has completed the given stage of the plan in text, so that the
+// next stage may begin. Otherwise the error wraps [ErrNotPassed] and gives the reason.
 func (r *Record) Passed(text, stage string) error {
 	why := ""
 	switch {
 	case r.Plan != text && r.Stage == stage:
-		why = "it was run by another plan than this one: what was tried must be what is released"
+		why = "it used another plan: the tested plan must be the released one"
 	case r.Plan != text || r.Stage != stage:
 		why = fmt.Sprintf("the last release there is %s", r.plan.Release)
 	case r.State.Status != Completed:
@@ -100,7 +100,7 @@ func (r *Record) Passed(text, stage string) error {
 	return fmt.Errorf("stage %s: %w: %s", stage, ErrNotPassed, why)
 }
 
-// Legal is what people may say now.
+// Legal returns the inputs that an operator may give now.
 func (r *Record) Legal() []Input {
 	var legal []Input
 	for _, in := range People {
@@ -111,13 +111,16 @@ func (r *Record) Legal() []Input {
 	return legal
 }
 
-// Step is the step that the release is at; the last one when it is over.
+// Step returns the present step, or the last one if the release is over.
 func (r *Record) Step() plan.Step {
 	steps := r.Machine().Steps(r.State)
 	return steps[min(r.State.At, len(steps)-1)]
 }
 
-// load reads a channel's release. If it is what was known, that is returned.
+// MayBegin reports whether the time windows of the plan allow a step to begin.
+func (r *Record) MayBegin(at time.Time) bool { return r.plan.Caps.Open(at) }
+
+// load reads a channel's release. It returns known if the document has not changed.
 func load(ctx context.Context, s *store.Store, channel string, known *Record) (*Record, error) {
 	text, err := s.Load(ctx, Prefix+channel)
 	if err != nil {
@@ -143,7 +146,8 @@ func load(ctx context.Context, s *store.Store, channel string, known *Record) (*
 	return r, nil
 }
 
-// replace writes the record in place of what was read.
+// replace writes the record. It returns an error if the stored document has changed since the
+// record was read.
 func (r *Record) replace(ctx context.Context, s *store.Store) error {
 	r.Log = r.Log[max(0, len(r.Log)-maxLog):]
 	text, err := r.render()
@@ -157,8 +161,8 @@ func (r *Record) replace(ctx context.Context, s *store.Store) error {
 	return nil
 }
 
-// render drops the oldest changes until the rest fits: a release must not come to
-// a stop because of what was said of it.
+// render drops the oldest changes until the document fits the size limit: a long log must not stop
+// a release.
 func (r *Record) render() (string, error) {
 	for {
 		text, err := sdk.Render(r)
@@ -169,7 +173,7 @@ func (r *Record) render() (string, error) {
 	}
 }
 
-// take makes an input a change of the record.
+// take applies an input to the state and writes the record with the new change.
 func (r *Record) take(ctx context.Context, s *store.Store, in Input, by, why string) error {
 	next, err := r.Machine().Next(r.State, in)
 	if err != nil {
@@ -195,7 +199,7 @@ func (r *Record) take(ctx context.Context, s *store.Store, in Input, by, why str
 		changed.Base = doc.Revision
 	}
 	now := time.Now().UTC().Truncate(time.Millisecond)
-	if in != Override { // a hold goes on
+	if in != Override { // the hold time continues
 		changed.Since = now
 	}
 	changed.Log = append(append([]Change(nil), r.Log...), Change{changed.Revision, now, by, in, why, step, next.Status})

@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -15,26 +16,28 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Deployer brings code to a colour that is drained.
+// Deployer installs code on a colour that is drained.
 type Deployer interface {
-	// Deploy returns when the deployment is under way or done: what has to be there
-	// in the end is waited for afterwards. It may be called again for a deployment
-	// that was interrupted or has failed.
+	// Deploy returns when the deployment has started or is complete. The runner then waits until
+	// the new processes are there. It may call Deploy again for a deployment that was interrupted
+	// or has failed.
 	Deploy(ctx context.Context, d Deployment) error
 }
 
-// Runner runs releases over a store. Its methods may be called concurrently, and
-// any number of runners may run one release.
+// Runner runs the releases in a store. Its methods are safe for concurrent use, and any number of
+// runners may run the same release.
 type Runner struct {
 	store    *store.Store
 	by       string
-	deployer Deployer // nil: as the plan says
+	deployer Deployer // nil: as the plan configures
 	checker  Checker  // nil: [gate.Asker]
 	told     func(Said)
 	poll     time.Duration
 	observe  func(Change)
 	log      *slog.Logger
 	decided  int64
+	id       string // of the heartbeats, in [Runner.Run]
+	claim    *ownClaim
 }
 
 // Option configures a [Runner].
@@ -44,25 +47,24 @@ type optionFunc func(*Runner)
 
 func (f optionFunc) apply(r *Runner) { f(r) }
 
-// WithAuthor names who runs; the default is user@host.
+// WithAuthor sets the name that changes are recorded under. The default is user@host.
 func WithAuthor(name string) Option { return optionFunc(func(r *Runner) { r.by = name }) }
 
-// WithDeployer replaces what the plan says of deployments, for programs that do
-// them by themselves.
+// WithDeployer replaces the deployment that the plan configures, for programs that deploy by
+// themselves.
 func WithDeployer(d Deployer) Option { return optionFunc(func(r *Runner) { r.deployer = d }) }
 
-// WithPoll sets how often the release is looked at for what people say; the
-// default is 500 ms.
+// WithPoll sets how often the runner checks the release for new inputs of operators. The default is
+// 500 ms.
 func WithPoll(d time.Duration) Option { return optionFunc(func(r *Runner) { r.poll = d }) }
 
-// WithObserver sets a function that is called with each change that this runner
-// makes or sees.
+// WithObserver sets a function that is called with each change that this runner makes or reads.
 func WithObserver(f func(Change)) Option { return optionFunc(func(r *Runner) { r.observe = f }) }
 
 const (
-	// patience is how long a runner waits for a backend that is away.
+	// patience is how long a runner waits for an unavailable backend.
 	patience = 10 * time.Minute
-	// abortPause is between two attempts of an abort.
+	// abortPause is the time between two attempts of an abort.
 	abortPause = 5 * time.Second
 )
 
@@ -78,9 +80,11 @@ func NewRunner(s *store.Store, opts ...Option) *Runner {
 	return r
 }
 
-// patient is the runner for as long as a release takes: it outlives long outages.
+// patient returns a copy of the runner that can run a whole release: it tolerates long outages of
+// the backend.
 func (r *Runner) patient() *Runner {
 	p := *r
+	p.id, p.claim = rand.Text()[:8], &ownClaim{}
 	p.store = r.store.With(store.WithPatience(patience))
 	if p.checker == nil {
 		p.checker = &gate.Asker{Agents: p.store.Agents, Document: p.document}
@@ -88,14 +92,14 @@ func (r *Runner) patient() *Runner {
 	return &p
 }
 
-// Begin writes a release down, at its first step. The text is that of a plan. The
-// error wraps [ErrRuns] if the channel's last release is not over.
+// Begin stores a new release at its first step. The text is the content of a plan file. The error
+// wraps [ErrRuns] if the channel's last release is not over.
 func (r *Runner) Begin(ctx context.Context, text string) (*Record, error) {
 	return r.BeginStage(ctx, text, "")
 }
 
-// BeginStage is Begin for one stage of a plan. It does not look at the one before,
-// which is elsewhere: see [Record.Passed].
+// BeginStage is like [Runner.Begin], for one stage of a plan. It does not check the previous stage,
+// which is in another store: see [Record.Passed].
 func (r *Runner) BeginStage(ctx context.Context, text, stage string) (*Record, error) {
 	p, err := plan.ParseStage(text, stage)
 	if err != nil {
@@ -141,17 +145,16 @@ func (r *Runner) BeginStage(ctx context.Context, text, stage string) (*Record, e
 	return rec, rec.replace(ctx, r.store)
 }
 
-// Get returns the channel's release. The error wraps [ErrNoRelease] if there never
-// was one.
+// Get returns the channel's release. The error wraps [ErrNoRelease] if the channel never had one.
 func (r *Runner) Get(ctx context.Context, channel string) (*Record, error) {
 	return load(ctx, r.store, channel, nil)
 }
 
-// Say gives a release what a person says. The error wraps [ErrIllegal] if that is
-// not possible now.
+// Say applies the input of an operator to a release. The error wraps [ErrIllegal] if the present
+// state does not accept the input.
 func (r *Runner) Say(ctx context.Context, channel string, in Input, why string) (*Record, error) {
 	if !slices.Contains(People, in) {
-		return nil, fmt.Errorf("%s: %w: nobody can say that", in, ErrIllegal)
+		return nil, fmt.Errorf("%s: %w: no such command", in, ErrIllegal)
 	}
 	for {
 		rec, err := load(ctx, r.store, channel, nil)
@@ -167,11 +170,14 @@ func (r *Runner) Say(ctx context.Context, channel string, in Input, why string) 
 	}
 }
 
-// Run takes the channel's release on until it is over. Where a person has to say
-// something it waits; to stop it, end ctx: it, or another one, goes on from the
-// same place later.
+// Run executes the channel's release until it is over. Where a decision is needed, it waits for an
+// operator. To stop it, cancel ctx. A later call, in this process or another one, continues at the
+// same place.
 func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 	r = r.patient()
+	alive := r.beat(ctx, channel)
+	defer alive.end()
+	r.store = r.store.With(store.WithObserver(alive.event))
 	var rec *Record
 	seen := int64(0)
 	news := &news{log: r.log}
@@ -181,6 +187,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 		if rec, err = load(ctx, r.store, channel, rec); err != nil {
 			return nil, err
 		}
+		alive.read(rec)
 		seen = r.tell(rec, seen)
 		news.tell(rec)
 		if rec.State.Over() {
@@ -204,7 +211,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 	}
 }
 
-// tell hands on what was logged since.
+// tell calls the observer for each change after a revision, and returns the newest revision.
 func (r *Runner) tell(rec *Record, seen int64) int64 {
 	for _, c := range rec.Log {
 		if c.Revision > seen {
@@ -215,15 +222,15 @@ func (r *Runner) tell(rec *Record, seen int64) int64 {
 	return seen
 }
 
-// act does what the state asks for, and returns what came of it; "" if somebody
-// else was faster, or nothing happens for now.
+// act does the work for the present state and returns the resulting input. It returns "" if another
+// process has changed the release first, or if there is nothing to do now.
 func (r *Runner) act(ctx context.Context, rec *Record) (in Input, why string, err error) {
 	step := rec.Step()
 	switch rec.State.Status {
 	case Aborting:
 		return r.watched(ctx, rec, Done, r.abort)
 	case Running:
-		if !rec.plan.Caps.Open(time.Now()) {
+		if !rec.plan.Caps.Open(time.Now()) && !r.hasBegun(ctx, rec) {
 			return "", "", r.pause(ctx, r.poll)
 		}
 		return r.watched(ctx, rec, Done, r.do)
@@ -235,8 +242,8 @@ func (r *Runner) act(ctx context.Context, rec *Record) (in Input, why string, er
 	return "", "", r.pause(ctx, r.poll)
 }
 
-// watched runs f until it is over, or until the record is another one: somebody
-// has said something, or another runner was faster.
+// watched runs f until it returns, or until an operator or another runner changes the release. If f
+// succeeds, it returns the input in then.
 func (r *Runner) watched(ctx context.Context, rec *Record, then Input, f func(context.Context, *Record) error) (Input, string, error) {
 	inner, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -251,7 +258,7 @@ func (r *Runner) watched(ctx context.Context, rec *Record, then Input, f func(co
 				return "", "", context.Cause(ctx)
 			case ended, errors.Is(err, store.ErrFenced):
 				return r.fenced(ctx, rec, err)
-			case errors.Is(err, sdk.ErrConflict): // another runner was faster, or a person: do tells
+			case errors.Is(err, sdk.ErrConflict): // another runner or an operator was faster; the next call of do detects which
 				return "", "", r.pause(ctx, r.poll)
 			case err != nil:
 				if g, isGate := errors.AsType[*GateError](err); isGate && !g.Harmless {
@@ -271,8 +278,8 @@ func (r *Runner) watched(ctx context.Context, rec *Record, then Input, f func(co
 
 var errMoved = errors.New("the release has moved on")
 
-// fenced is after a step that was cut short. A fence above ours without a change of
-// the release is a person's who moved the channel by hand: the step has failed.
+// fenced returns the result of a step that was interrupted. If the channel has a higher fence but
+// the release has not changed, an operator has changed the channel by hand: the step fails.
 func (r *Runner) fenced(ctx context.Context, rec *Record, err error) (Input, string, error) {
 	now, loadErr := load(ctx, r.store, rec.Channel, nil)
 	if loadErr != nil {
@@ -300,7 +307,7 @@ func (r *Runner) document(ctx context.Context, channel string) (*sdk.Channel, er
 	return doc.Channel, err
 }
 
-// at is the store for what a record asks for.
+// at returns the store with the record's fence and the limits of its plan.
 func (r *Runner) at(rec *Record) *store.Store {
 	w := rec.plan.Waits
 	opts := []store.Option{store.WithFence(rec.Revision), store.WithAuthor(r.by), store.WithNote(rec.plan.Release)}
@@ -321,7 +328,7 @@ func (r *Runner) at(rec *Record) *store.Store {
 	return r.store.With(opts...)
 }
 
-// do is one step. What is done of it already is not done again.
+// do executes the present step. It skips the parts of the step that are already done.
 func (r *Runner) do(ctx context.Context, rec *Record) error {
 	s, step, channel := r.at(rec), rec.Step(), rec.Channel
 	doc, err := s.Document(ctx, channel)
@@ -334,8 +341,14 @@ func (r *Runner) do(ctx context.Context, rec *Record) error {
 	if err := r.before(ctx, rec, doc.Channel); err != nil {
 		return err
 	}
+	if err := r.begin(ctx, rec); err != nil {
+		return err
+	}
 	switch step.Kind {
 	case plan.Activate:
+		// Do not wait for requests from before the release here: they end while the first colour is
+		// closed. Until then both colours run the same code, and none is out.
+		s = s.With(store.WithSettle(0))
 		_, err = s.Activate(ctx, channel, sdk.Release{ID: rec.plan.Release, Stable: rec.plan.First.Other(), Jitter: sdk.Duration(rec.plan.Jitter)})
 	case plan.Share:
 		if doc.Share == step.Share {
@@ -364,8 +377,8 @@ func (r *Runner) do(ctx context.Context, rec *Record) error {
 	return err
 }
 
-// abort takes everything to the colour with the old code, which is brought in
-// first if it is out.
+// abort moves all traffic to the colour with the old code. If that colour is out, abort opens it
+// first.
 func (r *Runner) abort(ctx context.Context, rec *Record) error {
 	s, first := r.at(rec), rec.plan.First
 	doc, err := s.Document(ctx, rec.Channel)
@@ -382,14 +395,15 @@ func (r *Runner) abort(ctx context.Context, rec *Record) error {
 			return err
 		}
 	}
-	_, err = s.Fence(ctx, rec.Channel)
-	return err
+	if _, err = s.Fence(ctx, rec.Channel); err != nil {
+		return err
+	}
+	return r.awaitDeploymentEnded(ctx, rec.Channel)
 }
 
-// deploy brings code to the colour of the step and waits until it is there and warm.
+// deploy installs code on the colour of the step and blocks until the new processes are there and
+// warm.
 func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *sdk.Channel) error {
-	ctx, cancel := context.WithTimeout(ctx, rec.plan.Deploy.Timeout)
-	defer cancel()
 	step := rec.Step()
 	if doc.Stage.Of(step.Color) != sdk.Out {
 		return fmt.Errorf("%s is %s: %w", step.Color, doc.Stage.Of(step.Color), store.ErrNotDrained)
@@ -398,22 +412,37 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 	if len(services) == 0 {
 		services = doc.Services
 	}
-	d := Deployment{rec.Channel, rec.plan.Release, step.Color, services, rec.Stage, step.Phase == plan.Restoring, nil}
+	d := Deployment{
+		Channel: rec.Channel, Release: rec.plan.Release, Color: step.Color, Services: services, Stage: rec.Stage,
+		Restore: step.Phase == plan.Restoring, Fence: rec.Revision,
+	}
 	deployer := r.deployer
 	if deployer == nil {
 		deployer = byPlan(rec.plan.Deploy)
 	}
-	s = s.With(store.WithTimeout(rec.plan.Deploy.Timeout))
-	if err := inBatches(ctx, s, deployer, d, rec.plan.Deploy); err != nil {
+	deployer = &fencedDeployer{r, rec, deployer}
+	limit := rec.plan.Deploy.Timeout
+	s = s.With(store.WithTimeout(limit))
+	began := time.Time{}
+	err := r.deployOnce(ctx, rec, func(ctx context.Context) error {
+		began = time.Now()
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		return inBatches(ctx, s, deployer, d, rec.plan.Deploy)
+	})
+	if err != nil {
 		return fmt.Errorf("deploy to %s: %w", step.Color, err)
 	}
+	if !began.IsZero() {
+		s = s.With(store.WithTimeout(max(0, limit-time.Since(began))))
+	}
 	want := store.Deployment{Warm: rec.plan.Deploy.Warm, Version: rec.plan.Deploy.Version, Services: services}
-	if step.Phase != plan.Deploying { // all of one release, old or new
+	if step.Phase != plan.Deploying { // both colours must run the same version
 		want.Like, want.Version = step.Color.Other(), ""
 	}
-	if d.Restore { // where the old code is still there, nothing has to be done
+	if d.Restore { // a service that still has the old code needs no new processes
 		want.Services = nil
 	}
-	_, err := s.WaitDeployed(ctx, rec.Channel, step.Color, want)
+	_, err = s.WaitDeployed(ctx, rec.Channel, step.Color, want)
 	return err
 }

@@ -11,22 +11,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Backend is where documents are and where agents report. sdk/nacos has the one
-// on Nacos, [Memory] is one for tests. Its methods may be called concurrently.
+// Backend stores the documents and the reports of the processes. sdk/nacos has the backend for
+// Nacos; [Memory] is one for tests. The methods must be safe for concurrent use.
 type Backend interface {
-	// Load returns a document; "" if there is none.
+	// Load returns a document, or "" if it does not exist.
 	Load(ctx context.Context, dataID string) (string, error)
-	// Publish replaces a document whose content is old, in one step; old "" means
-	// that there must be none. An error that wraps sdk.ErrConflict says that the
-	// content was another one.
+	// Publish replaces a document atomically if its current content is old. If old is "", the
+	// document must not exist. The error wraps sdk.ErrConflict if the document has other content.
 	Publish(ctx context.Context, dataID, content, old string) error
-	// Agents returns the newest report of every process that is there. With an
-	// error it may still return the reports that could be read.
+	// Agents returns the newest report of every live process. Together with an error it may
+	// return the reports that could be read.
 	Agents(ctx context.Context) ([]sdk.Report, error)
 }
 
-// Memory is a [Backend], an [sdk.Source] and the place for reports in one
-// process, for tests and demonstrations. Create one with [NewMemory].
+// Memory is a [Backend], an [sdk.Source] and a store for reports, all in one process. It is for
+// tests and demonstrations. Create one with [NewMemory].
 type Memory struct {
 	mu       sync.Mutex
 	docs     map[string]string
@@ -36,12 +35,12 @@ type Memory struct {
 	err      error
 }
 
-// NewMemory returns an empty one.
+// NewMemory returns an empty [Memory].
 func NewMemory() *Memory {
 	return &Memory{docs: map[string]string{}, agents: map[string]sdk.Report{}, watchers: map[string]map[int]func(string){}}
 }
 
-// SetError makes every method fail until it is called with nil.
+// SetError makes Load, Publish, Agents and all reporters return err, until it is called with nil.
 func (m *Memory) SetError(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -86,7 +85,8 @@ func (m *Memory) Publish(_ context.Context, dataID, content, old string) error {
 	return nil
 }
 
-// Put writes a document whatever was there, as a console does; "" removes it.
+// Put writes a document without a check of its current content, as the console does. Content ""
+// removes the document.
 func (m *Memory) Put(dataID, content string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -119,7 +119,7 @@ func (m *Memory) PutAgent(r sdk.Report) {
 	m.agents[r.Identity.Boot] = r
 }
 
-// RemoveAgent forgets a process, as a server does whose client is gone.
+// RemoveAgent removes the report of a process, as a server does after it has lost the client.
 func (m *Memory) RemoveAgent(boot string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -9,58 +9,60 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/batch"
+	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Restart says how new code comes to the processes of a colour that is drained.
+// Restart describes how the processes of a drained colour get new code.
 type Restart struct {
 	batch.Rule
-	Services []string // whose processes; empty: those of the whole channel
-	// Version is what processes with the new code report, beside having been started since
-	// the colour was certified. "": all that were have it.
+	Services []string // the services to restart; empty: all services of the channel
+	// Version is the version that processes with the new code report. Only processes that started
+	// after the certificate count. If Version is "", all of these have the new code.
 	Version string
-	Warm    time.Duration // how long they must be up before the next batch
-	After   *Batch        // the batch before, once it is restarted; nil: there is none, or it is not known
+	Warm    time.Duration // how long a process must be up before the next batch
+	After   *Batch        // the previous batch, after its restart; nil: there is none, or it is unknown
 }
 
-// Batch is processes of a drained colour that may be restarted together.
+// Batch is a set of processes of a drained colour that may be restarted together.
 type Batch struct {
 	Channel   string       `json:"channel"`
 	Color     sdk.Color    `json:"color"`
-	Processes []Restarting `json:"processes"` // none: all have the new code
-	// Services is how far each service is.
+	Processes []Restarting `json:"processes"` // empty: all processes have the new code
+	// Services has the progress of each service.
 	Services map[string]batch.Last `json:"services"`
-	// Anew says that the colour was certified anew when some processes had the new code.
+	// Anew is true if some processes already had the new code when the colour was certified again.
 	Anew bool `json:"anew,omitempty"`
-	// Certificate is that of the colour, with the evidence of these processes as they
-	// report now.
+	// Certificate is the certificate of the colour, with the current evidence of these processes
+	// only.
 	Certificate *Certificate `json:"certificate,omitempty"`
 }
 
-// Restarting says which process is to be restarted, and where it is.
+// Restarting identifies a process to restart.
 type Restarting struct {
 	Service string `json:"service"`
 	Host    string `json:"host"`
-	Address string `json:"address"` // that it reports from
+	Address string `json:"address"` // from which the process reports
 	PID     int    `json:"pid"`
 	Boot    string `json:"boot"`
 	Version string `json:"version,omitempty"`
 }
 
-// String is one line of words: service, host, address, process id and boot id.
+// String returns service, host, address, process id and boot id on one line.
 func (p Restarting) String() string {
 	return fmt.Sprintf("%s %s %s %d %s", p.Service, cmp.Or(p.Host, "-"), cmp.Or(p.Address, "-"), p.PID, p.Boot)
 }
 
-// NextBatch waits until the batch before is back, and returns the one that may be
-// restarted next. The colour has to be certified; it is not measured here, and nothing
-// is published. The caller restarts the processes, and asks again with the batch as After.
+// NextBatch waits until the previous batch is back, and returns the next batch that may be
+// restarted. The caller restarts its processes and calls NextBatch again with this batch as
+// After. NextBatch publishes nothing. It does not measure the colour, which must already have a
+// certificate.
 //
-// The error is a [*WaitError] after the store's limit, a [*RuleError] where fewer
-// processes would stay than must, and wraps [ErrNotDrained] or [ErrRevoked] where the
-// colour has no certificate.
+// The error is a [*WaitError] after the store's limit, and a [*RuleError] if too few processes
+// would stay. It wraps [ErrNotDrained] or [ErrRevoked] if the colour has no valid certificate.
 func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, n Restart) (*Batch, error) {
-	r, err := s.With(WithForce(false)).begin(ctx, channel)
+	r, err := s.With(WithForce(false)).beginOperation(ctx, channel)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +76,7 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	case err != nil:
 		return nil, err
 	case cert == nil:
-		return nil, fmt.Errorf("channel %s: %s is %s: %w", channel, color, stateOf(r.doc, color), ErrNotDrained)
+		return nil, fmt.Errorf("channel %s: %s is %s: %w", channel, color, describeStage(r.doc, color), ErrNotDrained)
 	case !cert.Drained:
 		return nil, fmt.Errorf("channel %s: %s: a wait was forced: %w", channel, color, ErrNotDrained)
 	}
@@ -82,7 +84,7 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	switch a := n.After; {
 	case a == nil:
 	case len(a.Processes) == 0:
-		n.After = nil // all had the new code of then
+		n.After = nil // all processes already had the new code of that deployment
 	case a.Certificate == nil || a.Certificate.Out == cert.Out:
 		anew = a.Anew
 	case n.Version == "":
@@ -90,12 +92,12 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	default:
 		n.After, anew = nil, true
 	}
-	look := &batchLook{run: r, Restart: n, cert: cert, own: cert.own(), anew: anew}
-	r.excuse(ctx, look.own)
+	look := &batchSearch{operation: r, Restart: n, cert: cert, own: cert.own(), anew: anew}
+	r.excuseCertified(ctx, look.own)
 	waits, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	err = r.await(waits, "next batch of "+color.String(), r.cfg.timeout, func(ro *roster) []Hold {
-		look.at(ro)
+		look.search(ro)
 		if look.final != nil {
 			stop(look.final)
 		}
@@ -107,24 +109,26 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	return look.found, err
 }
 
-// batchLook is a look at the processes of a colour, for the next batch.
-type batchLook struct {
-	*run
+// batchSearch finds the next batch in the current reports.
+type batchSearch struct {
+	*operation
 	Restart
 	cert  *Certificate
 	own   map[string]bool // boot ids in the certificate
-	anew  bool            // some of them may have the new code
+	anew  bool            // some of the processes in the certificate may have the new code
 	found *Batch
 	holds []Hold
-	final error // what no waiting changes
+	final error // an error that no further wait can resolve
 }
 
-func (l *batchLook) at(ro *roster) {
-	present, _ := ro.present()
-	present = slices.DeleteFunc(present, func(m *member) bool { return m.last.Leaving || !ofColor(l.doc.Channel, l.cert.Color)(m.last.Identity) })
-	slices.SortStableFunc(present, func(a, b *member) int { return cmp.Compare(a.last.Identity.Host, b.last.Identity.Host) })
+func (l *batchSearch) search(ro *roster) {
+	present, _ := ro.Present()
+	present = slices.DeleteFunc(present, func(m *fleet.Member) bool {
+		return m.Report.Leaving || !fleet.OfColor(l.doc.Channel, l.cert.Color)(m.Report.Identity)
+	})
+	slices.SortStableFunc(present, func(a, b *fleet.Member) int { return cmp.Compare(a.Report.Identity.Host, b.Report.Identity.Host) })
 	l.found, l.holds = &Batch{Channel: l.doc.Name, Color: l.cert.Color, Processes: []Restarting{}, Services: map[string]batch.Last{}, Anew: l.anew}, nil
-	l.judge(present)
+	l.checkCertified(present)
 	part := *l.cert
 	part.Revision, part.Hash, part.At, part.By = l.doc.Revision, l.doc.Hash, time.Now().UTC().Truncate(time.Millisecond), l.cfg.author
 	part.Roster, part.Dead = nil, nil
@@ -132,13 +136,13 @@ func (l *batchLook) at(ro *roster) {
 		if len(l.Services) > 0 && !slices.Contains(l.Services, svc) {
 			continue
 		}
-		of := slices.DeleteFunc(slices.Clone(present), func(m *member) bool {
-			return m.last.Identity.Service != svc || m.last.Identity.Version == sdk.Guarded
+		of := slices.DeleteFunc(slices.Clone(present), func(m *fleet.Member) bool {
+			return m.Report.Identity.Service != svc || m.Report.Identity.Version == sdk.Guarded
 		})
-		for _, m := range l.next(svc, of) {
-			id := m.last.Identity
-			l.found.Processes = append(l.found.Processes, Restarting{svc, id.Host, m.last.Address, id.PID, id.Boot, id.Version})
-			part.Roster = append(part.Roster, evidence(&m.last, l.doc.Name, l.cert.Color, true))
+		for _, m := range l.nextOf(svc, of) {
+			id := m.Report.Identity
+			l.found.Processes = append(l.found.Processes, Restarting{svc, id.Host, m.Report.Address, id.PID, id.Boot, id.Version})
+			part.Roster = append(part.Roster, evidence(&m.Report, l.doc.Name, l.cert.Color, true))
 		}
 	}
 	if len(part.Roster) > 0 {
@@ -149,31 +153,32 @@ func (l *batchLook) at(ro *roster) {
 	}
 }
 
-// judge holds the colour's certificate against its processes. A start does not pass.
-func (l *batchLook) judge(present []*member) {
+// checkCertified compares the colour's certificate with its processes. A start of work is final:
+// the certificate is revoked.
+func (l *batchSearch) checkCertified(present []*fleet.Member) {
 	reports := make([]sdk.Report, len(present))
 	for i, m := range present {
-		reports[i] = m.last
+		reports[i] = m.Report
 	}
 	l.holds = Judge(l.cert, l.doc.Channel, reports)
 	if slices.ContainsFunc(l.holds, func(h Hold) bool { return h.Kind == Started }) {
-		l.final = fmt.Errorf("channel %s: %s: %w: %s", l.doc.Name, l.cert.Color, ErrRevoked, list(l.holds))
+		l.final = fmt.Errorf("channel %s: %s: %w: %s", l.doc.Name, l.cert.Color, ErrRevoked, summarizeHolds(l.holds))
 	}
 }
 
-// next asks which processes of a service come next.
-func (l *batchLook) next(svc string, of []*member) (chosen []*member) {
-	now, byBoot, held := batch.Service{Want: l.want(svc)}, map[string]*member{}, map[string][]Hold{}
+// nextOf returns the processes of a service that may be restarted next, or adds the blockers.
+func (l *batchSearch) nextOf(svc string, of []*fleet.Member) (chosen []*fleet.Member) {
+	now, byBoot, held := batch.Service{Want: l.requiredProcesses(svc)}, map[string]*fleet.Member{}, map[string][]Hold{}
 	version := l.Version
 	for _, m := range of {
-		id := m.last.Identity
+		id := m.Report.Identity
 		fresh := !l.own[id.Boot]
 		if l.Version != "" {
 			fresh = id.Version == l.Version && (fresh || l.anew)
 		} else if fresh && version == "" {
 			version = id.Version
 		}
-		byBoot[id.Boot], held[id.Boot] = m, l.unready(m, fresh, version)
+		byBoot[id.Boot], held[id.Boot] = m, l.readinessBlockers(m, fresh, version)
 		now.Processes = append(now.Processes, batch.Process{Boot: id.Boot, New: fresh, Held: len(held[id.Boot]) > 0})
 	}
 	var last batch.Last
@@ -187,9 +192,9 @@ func (l *batchLook) next(svc string, of []*member) (chosen []*member) {
 		case batch.Unready:
 			l.holds = append(l.holds, held[why.Boot]...)
 		case batch.There:
-			l.holds = append(l.holds, holdOf(byBoot[why.Boot].last.Identity, Outdated, "has not been restarted yet"))
+			l.holds = append(l.holds, holdOf(byBoot[why.Boot].Report.Identity, Outdated, "has not been restarted yet"))
 		case batch.CameBack:
-			id := byBoot[why.Boot].last.Identity
+			id := byBoot[why.Boot].Report.Identity
 			l.holds = append(l.holds, holdOf(id, Outdated, fmt.Sprintf("was started since the last batch and has the old code (%q)", id.Version)))
 		case batch.Away:
 			short.Detail = fmt.Sprintf("%d of %d processes", len(of), max(now.Want, last.New+len(last.Old)))
@@ -207,15 +212,15 @@ func (l *batchLook) next(svc string, of []*member) (chosen []*member) {
 	return chosen
 }
 
-// unready says what a process is not ready for the next batch for.
-func (l *batchLook) unready(m *member, fresh bool, version string) (holds []Hold) {
-	id, up := m.last.Identity, m.up(time.Now())
-	if h, held := behind(l.doc, &m.last); held {
-		holds = append(holds, h)
+// readinessBlockers returns the reasons why a process is not ready for the next batch.
+func (l *batchSearch) readinessBlockers(m *fleet.Member, fresh bool, version string) (holds []Hold) {
+	id, up := m.Report.Identity, m.Up(time.Now())
+	if b, blocks := fleet.CheckConverged(l.doc.followed(), &m.Report); blocks {
+		holds = append(holds, holdsOf([]fleet.Blocker{b})...)
 	}
 	switch {
 	case !fresh:
-		return append(holds, working(&m.last, l.doc.Name, l.cert.Out)...)
+		return append(holds, holdsOf(certificate.OpenWork(&m.Report, l.doc.Name, l.cert.Out))...)
 	case id.Version != version:
 		holds = append(holds, holdOf(id, Outdated, fmt.Sprintf("is %q, another process %q", id.Version, version)))
 	case up < l.Warm:
@@ -224,18 +229,11 @@ func (l *batchLook) unready(m *member, fresh bool, version string) (holds []Hold
 	return holds
 }
 
-// want is how many processes there must be: as many as were certified, if nobody says
-// that fewer are enough.
-func (l *batchLook) want(svc string) int {
-	n := 0
-	for _, e := range l.cert.Roster {
-		if e.Own && e.Service == svc && e.Version != sdk.Guarded {
-			n++
-		}
-	}
-	_, all := l.cfg.replicas[svc]
-	_, one := l.cfg.replicas[svc+"/"+l.cert.Color.String()]
-	if all || one {
+// requiredProcesses returns the least number of processes of a service: as many as were certified,
+// or fewer if the operator has set a lower number.
+func (l *batchSearch) requiredProcesses(svc string) int {
+	n := l.cert.processes(svc)
+	if l.hasReplicas(svc, l.cert.Color) {
 		n = min(n, l.need(svc, l.cert.Color))
 	}
 	return n

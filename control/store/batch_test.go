@@ -12,9 +12,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// drainedShop is an estate with four processes of order and one of payment on blue,
-// which is certified.
-func (w *world) drainedShop() {
+// drainedShop starts a cluster with four processes of order and one of payment on blue, and
+// certifies blue.
+func (w *testCluster) drainedShop() {
 	w.t.Helper()
 	for range 3 {
 		w.start("order", sdk.Blue, "v1")
@@ -25,12 +25,12 @@ func (w *world) drainedShop() {
 	}
 }
 
-func (w *world) next(n Restart) (*Batch, error) {
+func (w *testCluster) next(n Restart) (*Batch, error) {
 	return w.store.With(WithTimeout(n.Warm)).NextBatch(w.ctx, "checkout", sdk.Blue, n)
 }
 
-// deploy restarts the processes of a batch with other code.
-func (w *world) deploy(b *Batch, version string) {
+// deploy replaces the processes of a batch with processes of another version.
+func (w *testCluster) deploy(b *Batch, version string) {
 	w.t.Helper()
 	for _, p := range b.Processes {
 		w.stop(p.Boot)
@@ -47,7 +47,7 @@ func (b *Batch) services() (names []string) {
 }
 
 func TestNextBatch(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.drainedShop()
 		n := Restart{Rule: batch.Rule{Alive: batch.Size{N: 25, Percent: true}}, Warm: 10 * time.Second}
 		given := map[string]bool{}
@@ -80,13 +80,13 @@ func TestNextBatch(t *testing.T) {
 }
 
 func TestNoBatch(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.shop()
 		if _, err := w.next(Restart{}); !errors.Is(err, ErrNotDrained) {
 			t.Errorf("of a colour that serves: %v", err)
 		}
 	})
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.drainedShop()
 		_, err := w.next(Restart{Services: []string{"stock"}})
 		_ = mustFail[*RuleError](t, err, "stock is none of its services")
@@ -106,7 +106,7 @@ func TestNoBatch(t *testing.T) {
 		<-time.After(time.Minute)
 		_, err = w.next(n)
 		_ = mustFail[*WaitError](t, err, `outdated was started since the last batch and has the old code ("v1")`)
-		n.After = nil // somebody has mended it, and begins anew
+		n.After = nil // the operator has repaired the deployment and starts again
 		again, err := w.next(n)
 		if err != nil || len(again.Processes) != 1 {
 			t.Fatalf("got %+v, %v", again, err)
@@ -144,10 +144,10 @@ func TestNoBatch(t *testing.T) {
 	})
 }
 
-// Code that was mended under the same version comes to everybody again, and the file of a
-// deployment that is over does not stand in the way of the next one.
+// Code that was fixed without a new version is deployed to all processes again. The last batch of
+// a complete deployment does not block the next deployment.
 func TestBatchesOfTheSameVersion(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.drainedShop()
 		var last *Batch
 		for range 2 {

@@ -10,9 +10,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A start on a drained colour revokes its certificate, for good.
+// A start of work on a drained colour revokes its certificate permanently.
 func TestRevocation(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
 			t.Fatal(err)
@@ -40,7 +40,7 @@ func TestRevocation(t *testing.T) {
 		if err != nil || !strings.Contains(fmt.Sprint(found), "has started work") {
 			t.Errorf("lint: %v, %v", found, err)
 		}
-		// Measured again, it is drained again.
+		// A new measurement certifies the colour again.
 		if cert, err := w.store.Certify(w.ctx, "checkout", sdk.Blue); err != nil || !cert.Drained {
 			t.Errorf("got %+v, %v", cert, err)
 		}
@@ -59,14 +59,14 @@ func TestRevocation(t *testing.T) {
 func TestRepair(t *testing.T) {
 	tests := []struct {
 		name  string
-		spoil func(w *world)
+		spoil func(w *testCluster)
 	}{
-		{"document deleted", func(w *world) { w.memory.Put(sdk.ChannelDataID("checkout"), "") }},
-		{"document broken", func(w *world) { w.memory.Put(sdk.ChannelDataID("checkout"), "share: [") }},
-		{"edited at the console", func(w *world) {
+		{"document deleted", func(w *testCluster) { w.memory.Put(sdk.ChannelDataID("checkout"), "") }},
+		{"document broken", func(w *testCluster) { w.memory.Put(sdk.ChannelDataID("checkout"), "share: [") }},
+		{"edited at the console", func(w *testCluster) {
 			w.memory.Put(sdk.ChannelDataID("checkout"), strings.Replace(w.doc().Text, "green: 9", "green: 8", 1))
 		}},
-		{"restored with index and history", func(w *world) {
+		{"restored with index and history", func(w *testCluster) {
 			entries, _ := w.store.History(w.ctx, "checkout")
 			w.memory.Put(sdk.ChannelDataID("checkout"), entries[1].Document)
 			w.memory.Put(HistoryPrefix+"checkout", "")
@@ -75,7 +75,7 @@ func TestRepair(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
 				w.active()
 				if _, err := w.store.Share(w.ctx, "checkout", share(1, 9)); err != nil {
 					t.Fatal(err)
@@ -117,7 +117,7 @@ func TestJudge(t *testing.T) {
 	tests := []struct {
 		name string
 		rep  sdk.Report
-		want HoldKind // "": it holds
+		want HoldKind // "": the certificate remains valid
 	}{
 		{"as it was", count("a", sdk.Blue, 5, 0), ""},
 		{"one start", count("a", sdk.Blue, 6, 0), Started},

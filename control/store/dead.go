@@ -12,14 +12,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrNotMissing is returned for a process that cannot be declared dead, because it
-// is not one that is missed.
+// ErrNotMissing means that a process cannot be declared dead, because it is not missing.
 var ErrNotMissing = errors.New("no process is missed by that boot id")
 
-// WithAlive names the hosts on which processes of a service may run, by service: who
-// is missed on another one is dead. Where each process has a host name of its own,
-// such as a pod's, an orchestrator's list of pods says by that who is gone. Services
-// that are not named are not touched, and a process that reports is never dead.
+// WithAlive sets the hosts on which processes of a service may run, by service. A missing process
+// on any other host counts as dead. This suits services in which each process has its own host
+// name, such as pods: the list then comes from the orchestrator. WithAlive does not affect
+// services without an entry. A process that reports never counts as dead.
 func WithAlive(hosts map[string][]string) Option {
 	return optionFunc(func(c *config) {
 		c.alive = map[string]map[string]bool{}
@@ -32,64 +31,71 @@ func WithAlive(hosts map[string][]string) Option {
 	})
 }
 
-// declare notes the deaths that options tell of.
-func (s *Store) declare(ro *roster) {
+// applyDeadOptions records the processes that are dead according to [WithDead] and [WithAlive].
+func (s *Store) applyDeadOptions(ro *roster) {
 	if ro.began == 0 {
 		return
 	}
-	_, missing := ro.present()
+	_, missing := ro.Present()
 	for _, m := range missing {
-		id := m.last.Identity
+		id := m.Report.Identity
 		hosts, named := s.cfg.alive[id.Service]
 		switch {
 		case s.cfg.dead[id.Boot]:
-			ro.declare(id.Boot, s.cfg.author, cmp.Or(s.cfg.note, "named as dead by who moves the channel"))
+			ro.declareDead(id.Boot, s.cfg.author, cmp.Or(s.cfg.note, "named as dead by who moves the channel"))
 		case named && !hosts[id.Host]:
-			ro.declare(id.Boot, s.cfg.author, "its host "+id.Host+" is not among those of the service")
+			ro.declareDead(id.Boot, s.cfg.author, "its host "+id.Host+" is not among those of the service")
 		}
 	}
 }
 
-func (r *roster) declare(boot, by, reason string) {
+func (r *roster) declareDead(boot, by, reason string) {
 	if _, known := r.dead[boot]; !known {
 		r.dead[boot] = Death{Boot: boot, By: by, At: time.Now().UTC().Truncate(time.Second), Reason: reason}
 	}
 }
 
-// Missing returns the processes that are missed in the channel's release: they were
-// seen in it, and have vanished without a goodbye or a successor. It is not known
-// whether they still run.
+// excuseDeclaredDead lets members disappear that were declared dead, or are in dead.
+func (r *roster) excuseDeclaredDead(dead map[string]bool) {
+	r.ExcuseDead(func(boot string) bool {
+		_, declared := r.dead[boot]
+		return declared || dead[boot]
+	})
+}
+
+// Missing returns the missing processes of the channel's release. They have reported in this
+// release and then disappeared without a goodbye or a successor, so they may still run.
 func (s *Store) Missing(ctx context.Context, channel string) ([]sdk.Identity, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return nil, err
 	}
 	return r.missing(ctx)
 }
 
-func (r *run) missing(ctx context.Context) (ids []sdk.Identity, err error) {
-	holds, _ := r.look(ctx, func(ro *roster) []Hold {
-		_, missing := ro.present()
+func (r *operation) missing(ctx context.Context) (ids []sdk.Identity, err error) {
+	holds, _ := r.observe(ctx, func(ro *roster) []Hold {
+		_, missing := ro.Present()
 		for _, m := range missing {
-			ids = append(ids, m.last.Identity)
+			ids = append(ids, m.Report.Identity)
 		}
 		return nil
 	})
 	if len(holds) > 0 {
-		return nil, errors.New(list(holds))
+		return nil, errors.New(summarizeHolds(holds))
 	}
 	return ids, nil
 }
 
-// DeclareDead keeps a person's word that processes which are missed in the channel's
-// release do not run any more: they are not waited for, and the certificate names
-// who said so. The error wraps [ErrNotMissing] if one of them is not missed; nothing
-// is kept then.
+// DeclareDead records the operator's statement that missing processes of the channel's release do
+// not run any more. Operations do not wait for them, and the certificate names the author of the
+// statement. If one of the processes is not missing, DeclareDead records nothing and the error
+// wraps [ErrNotMissing].
 func (s *Store) DeclareDead(ctx context.Context, channel, reason string, boots ...string) error {
 	if reason == "" {
 		return errors.New("a reason is missing: how is it known that the process is dead?")
 	}
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return err
 	}
@@ -106,11 +112,11 @@ func (s *Store) DeclareDead(ctx context.Context, channel, reason string, boots .
 			return fmt.Errorf("channel %s: %w: %q; missed are: %s", channel, ErrNotMissing, boot, cmp.Or(strings.Join(names, ", "), "none"))
 		}
 	}
-	r.with(func(ro *roster) {
+	r.withRoster(func(ro *roster) {
 		for _, boot := range boots {
-			ro.declare(boot, s.cfg.author, reason)
+			ro.declareDead(boot, s.cfg.author, reason)
 		}
-		ro.bury(nil)
+		ro.excuseDeclaredDead(nil)
 	})
-	return r.keep(ctx, true)
+	return r.saveRoster(ctx, true)
 }

@@ -9,31 +9,34 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The kinds of holds of a deployment.
+// Blockers of a deployment. See [HoldKind].
 const (
-	Outdated HoldKind = "outdated" // reports another version than it must
+	Outdated HoldKind = "outdated" // does not report the version that it must have
 	Cold     HoldKind = "cold"     // has not been up for long enough
 )
 
-// Deployment is what must be true of a colour before it is opened.
+// Deployment has the conditions that the processes of a colour must meet before the colour is
+// opened.
 type Deployment struct {
-	// Services are those that get new code: all of their processes must have been started
-	// since the colour was certified. A deployment that is still under way would pass for
-	// one that is done otherwise. Empty: none of them must.
+	// Services lists the services that get new code. All their processes must have started after
+	// the colour was certified; otherwise a deployment that still runs would look complete. If
+	// Services is empty, no process has to restart.
 	Services []string
-	// Version is what the processes of Services must report, or all if that is empty;
-	// "": those of a service one version.
+	// Version is the version that the processes of Services must report, or all processes if
+	// Services is empty. If Version is "", the processes of each service must report the same
+	// version.
 	Version string
-	// Like names a colour whose versions it must be; [sdk.Neutral]: none.
+	// Like is a colour that must have the same versions. [sdk.Neutral] means that there is none.
 	Like sdk.Color
-	// Warm is how long each process must be up.
+	// Warm is the time that each process must be up.
 	Warm time.Duration
 }
 
-// WaitDeployed waits until every service of the channel has enough processes of
-// the colour, all converged, of the right version and warm.
+// WaitDeployed waits until every service of the channel has enough processes of the colour, and
+// all of them have converged, have the right version and are warm. The certificate sets the
+// number of processes, unless [WithReplicas] sets another one.
 func (s *Store) WaitDeployed(ctx context.Context, channel string, color sdk.Color, d Deployment) (Doc, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
 	}
@@ -41,47 +44,62 @@ func (s *Store) WaitDeployed(ctx context.Context, channel string, color sdk.Colo
 	if err != nil {
 		return r.doc, err
 	}
-	var old map[string]bool // boot ids
-	if cert != nil {
-		old = cert.own()
-		if cert.Drained {
-			r.excuse(ctx, old)
-		}
+	if cert != nil && cert.Drained {
+		r.excuseCertified(ctx, cert.own())
 	}
 	return r.doc, r.await(ctx, "new code on "+color.String(), r.cfg.timeout, func(ro *roster) []Hold {
-		return append(ro.standing(r.doc, r.need), r.deployed(ro, color, d, old)...)
+		return append(holdsOf(ro.Unconverged(r.doc.followed(), r.need)), r.deploymentBlockers(ro, color, d, cert)...)
 	})
 }
 
-// excuse lets the processes vanish that were certified, by whomever.
-func (r *run) excuse(ctx context.Context, old map[string]bool) {
-	r.look(ctx, nil)
-	r.with(func(ro *roster) { ro.excuse(func(id sdk.Identity) bool { return old[id.Boot] }) })
+// describeShortage describes how many processes of a service are not back, or returns "" if there
+// are enough. guarded is the number of processes that represent external instances. A deployment
+// does not restart them.
+func (r *operation) describeShortage(service string, color sdk.Color, cert *Certificate, count, guarded int) string {
+	if n := r.need(service, color); count+guarded < n {
+		return fmt.Sprintf("%d of %d processes", count+guarded, n)
+	}
+	if cert == nil || r.hasReplicas(service, color) || count >= cert.processes(service) {
+		return ""
+	}
+	return fmt.Sprintf("%d of the %d processes that were certified are back; if fewer are enough, set replicas", count, cert.processes(service))
 }
 
-// own are the boot ids of the colour's own processes.
+// excuseCertified lets processes of the certificate disappear. Another store may have created the
+// certificate.
+func (r *operation) excuseCertified(ctx context.Context, old map[string]bool) {
+	r.observe(ctx, nil)
+	r.withRoster(func(ro *roster) { ro.Excuse(func(id sdk.Identity) bool { return old[id.Boot] }) })
+}
+
+// own returns the boot ids of the colour's own processes. It returns an empty map if c is nil.
 func (c *Certificate) own() map[string]bool {
 	own := map[string]bool{}
+	if c == nil {
+		return own
+	}
 	for _, e := range c.Roster {
 		own[e.Boot] = e.Own
 	}
 	return own
 }
 
-// deployed lists what is not deployed; old are the boot ids of before.
-func (r *run) deployed(ro *roster, color sdk.Color, d Deployment, old map[string]bool) []Hold {
-	present, _ := ro.present()
+// deploymentBlockers returns the processes and services that block the end of a deployment. cert is
+// the colour's certificate, or nil.
+func (r *operation) deploymentBlockers(ro *roster, color sdk.Color, d Deployment, cert *Certificate) []Hold {
+	old := cert.own()
+	present, _ := ro.Present()
 	versions := sdk.PerColor[map[string]string]{Blue: map[string]string{}, Green: map[string]string{}}
-	count := map[string]int{}
+	count, guarded := map[string]int{}, map[string]int{}
 	var holds []Hold
 	for _, m := range present {
-		id := m.last.Identity
+		id := m.Report.Identity
 		if !r.doc.Has(id.Service) || id.Color == sdk.Neutral {
 			continue
 		}
-		if id.Version == sdk.Guarded { // nobody restarts it, or knows what it stands for
+		if id.Version == sdk.Guarded { // a deployment does not restart it, and the version of its instances is unknown
 			if id.Color == color {
-				count[id.Service]++
+				guarded[id.Service]++
 			}
 			continue
 		}
@@ -93,7 +111,7 @@ func (r *run) deployed(ro *roster, color sdk.Color, d Deployment, old map[string
 			continue
 		}
 		count[id.Service]++
-		up, renewed := m.up(time.Now()), slices.Contains(d.Services, id.Service)
+		up, renewed := m.Up(time.Now()), slices.Contains(d.Services, id.Service)
 		switch {
 		case renewed && old[id.Boot]:
 			holds = append(holds, holdOf(id, Outdated, "has not been restarted yet"))
@@ -106,8 +124,8 @@ func (r *run) deployed(ro *roster, color sdk.Color, d Deployment, old map[string
 		}
 	}
 	for _, svc := range r.doc.Services {
-		if n := r.need(svc, color); count[svc] < n {
-			holds = append(holds, Hold{Kind: Short, Service: svc, Color: color, Detail: fmt.Sprintf("%d of %d processes", count[svc], n)})
+		if detail := r.describeShortage(svc, color, cert, count[svc], guarded[svc]); detail != "" {
+			holds = append(holds, Hold{Kind: Short, Service: svc, Color: color, Detail: detail})
 			continue
 		}
 		is, like := versions.Of(color)[svc], ""

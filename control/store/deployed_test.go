@@ -7,11 +7,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A colour is deployed when all its processes are there, of one version, and warm.
-// The old ones may go without a goodbye, also before a store that has not made the
-// certificate.
+// A colour is deployed when all its processes report, have one version and are warm. The old
+// processes may disappear without a goodbye, even if another store has created the certificate.
 func TestWaitDeployed(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
 			t.Fatal(err)
@@ -51,9 +50,9 @@ func TestWaitDeployed(t *testing.T) {
 	})
 }
 
-// Who speaks for processes without the SDK is not restarted by a deployment.
+// A deployment does not restart processes that represent instances without the SDK.
 func TestGuardedIsNotDeployed(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		for _, c := range sdk.Colors {
 			w.start("stock", c, sdk.Guarded)
 		}
@@ -67,6 +66,42 @@ func TestGuardedIsNotDeployed(t *testing.T) {
 		must(t)(w.store.WaitDeployed(w.ctx, "checkout", sdk.Blue, Deployment{Services: []string{"stock"}, Version: "v2"}))
 		if b, err := w.next(Restart{}); err != nil || len(b.Processes) != 0 {
 			t.Errorf("to restart: %+v, %v", b, err)
+		}
+	})
+}
+
+// A deployment is complete when as many processes are back as were certified. If half of the
+// processes of a service never start, the colour stays out.
+func TestDeployedWithFewerProcesses(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
+		w.start("order", sdk.Blue, "v1")
+		w.active()
+		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
+			t.Fatal(err)
+		}
+		s := New(w.memory, WithTimeout(time.Minute))
+		wait := func(s *Store) error {
+			_, err := s.WaitDeployed(w.ctx, "checkout", sdk.Blue, Deployment{Services: []string{"order"}})
+			return err
+		}
+		for boot, c := range w.clients {
+			if id := c.Identity(); id.Color == sdk.Blue && id.Service == "order" {
+				w.lose(boot)
+			}
+		}
+		first := w.start("order", sdk.Blue, "v2")
+		w.start("order", sdk.Blue, sdk.Guarded) // does not count, because it represents external instances
+		const half = "order/blue short 1 of the 2 processes that were certified are back"
+		_ = mustFail[*WaitError](t, wait(s), half)
+		// This certificate is created while processes are missing.
+		if _, err := s.Abort(w.ctx, "checkout", sdk.Blue, false); err != nil {
+			t.Fatal(err)
+		}
+		w.stop(first)
+		w.start("order", sdk.Blue, "v3")
+		_ = mustFail[*WaitError](t, wait(s), half)
+		if err := wait(s.With(WithReplicas(map[string]int{"order/blue": 1}))); err != nil {
+			t.Errorf("fewer are enough: %v", err)
 		}
 	})
 }

@@ -7,30 +7,31 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// WithProgress makes operations tell by [Progress] events that they still wait, so
-// often; the default is only what changes.
+// WithProgress makes operations emit a [Progress] event at this interval while they wait. By
+// default, they emit only events about changes.
 func WithProgress(every time.Duration) Option {
 	return optionFunc(func(c *config) { c.progress = every })
 }
 
-// NotDrainedError is a colour that was not drained within the limit: it names what
-// still runs where.
+// NotDrainedError reports a colour that was not drained within the limit, and lists the work that
+// is left.
 type NotDrainedError struct {
 	Channel string
 	Color   sdk.Color
-	State   string // how far the colour is in
+	State   string // the stage of the colour, or that it is out without a certificate
 	After   time.Duration
 	Holds   []Hold
 }
 
-// Error names the colour and who holds it, one a line.
+// Error returns the state of the colour and its blockers, one per line.
 func (e *NotDrainedError) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "channel %s: after %s %s is %s: %v", e.Channel, e.After.Round(time.Second), e.Color, e.State, ErrNotDrained)
-	for _, text := range named(e.Holds, maxHoldsInText) {
+	for _, text := range describeHolds(e.Holds, maxHoldsInText) {
 		b.WriteString("\n  " + text)
 	}
 	return b.String()
@@ -39,22 +40,24 @@ func (e *NotDrainedError) Error() string {
 // Unwrap returns [ErrNotDrained].
 func (e *NotDrainedError) Unwrap() error { return ErrNotDrained }
 
-// measureAfter is how much longer than the quiet time nobody may publish anything in
-// a channel with a colour that is out and not certified, before WaitDrained measures
-// itself: whoever has taken the colour out certifies it.
+// measureAfter is the time in addition to the quiet time after which WaitDrained certifies a
+// colour itself. The colour must be out, and no document of the channel may be published in this
+// time. Before that, WaitDrained leaves the certificate to the operation that has taken the
+// colour out.
 const measureAfter = 20 * time.Second
 
-// WaitDrained waits until a colour is certified as drained, and returns the
-// certificate in force. It disturbs nobody who is about to drain the colour, and
-// never publishes in a release that a runner runs: what that one certifies is waited
-// for. Where the channel is moved by hand and nobody certifies the colour, it
-// measures by itself, as [Store.Certify].
+// WaitDrained waits until a colour is certified as drained, and returns the valid certificate. It
+// does not disturb an operation that drains the colour.
 //
-// After the store's limit the error is a [*NotDrainedError], or what Certify
-// returns; of a certificate that was revoked, it wraps [ErrRevoked].
+// If a runner controls the release, WaitDrained publishes nothing and waits for the certificate
+// of the runner. If operators control the release and none of them certifies the colour,
+// WaitDrained does so itself, as [Store.Certify].
+//
+// After the store's limit, the error is a [*NotDrainedError] or the error of Certify. It wraps
+// [ErrRevoked] if the certificate was revoked.
 func (s *Store) WaitDrained(ctx context.Context, channel string, color sdk.Color) (*Certificate, error) {
 	began := time.Now()
-	var out, told time.Time // out: since when the colour has been seen out, at one revision
+	var out, told time.Time // out: since when the colour is out at the current revision
 	revision := int64(0)
 	for {
 		doc, err := s.Document(ctx, channel)
@@ -76,7 +79,7 @@ func (s *Store) WaitDrained(ctx context.Context, channel string, color sdk.Color
 		byRunner := doc.Release.Fence > 0 && !doc.Release.ByHand
 		if !out.IsZero() && !byRunner && (cert != nil || time.Since(out) >= s.cfg.quiet+measureAfter) {
 			measured, certErr := s.Certify(ctx, channel, color)
-			if !errors.Is(certErr, sdk.ErrConflict) { // else somebody else is at work
+			if !errors.Is(certErr, sdk.ErrConflict) { // after a conflict, another operation drains the colour
 				return measured, certErr
 			}
 		}
@@ -85,11 +88,11 @@ func (s *Store) WaitDrained(ctx context.Context, channel string, color sdk.Color
 			if err != nil {
 				return nil, err
 			}
-			return nil, &NotDrainedError{channel, color, stateOf(doc, color), after, s.runs(ctx, doc, color)}
+			return nil, &NotDrainedError{channel, color, describeStage(doc, color), after, s.remainingWork(ctx, doc, color)}
 		}
 		if s.cfg.progress > 0 && time.Since(told) >= s.cfg.progress {
 			told = time.Now()
-			s.emit(Progress{channel, color.String() + " is " + stateOf(doc, color), after, s.cfg.timeout, s.runs(ctx, doc, color)})
+			s.emit(Progress{channel, color.String() + " is " + describeStage(doc, color), after, s.cfg.timeout, s.remainingWork(ctx, doc, color)})
 		}
 		if err := pause(ctx, s.cfg.poll); err != nil {
 			return nil, err
@@ -97,8 +100,8 @@ func (s *Store) WaitDrained(ctx context.Context, channel string, color sdk.Color
 	}
 }
 
-// stateOf is how far a colour is in, in words.
-func stateOf(doc Doc, color sdk.Color) string {
+// describeStage describes the stage of a colour in words.
+func describeStage(doc Doc, color sdk.Color) string {
 	switch stage := doc.StageOf(color); {
 	case !doc.IsActive():
 		return "in no release"
@@ -109,19 +112,20 @@ func stateOf(doc Doc, color sdk.Color) string {
 	}
 }
 
-// runs lists what still runs of a colour, and who cannot be asked.
-func (s *Store) runs(ctx context.Context, doc Doc, color sdk.Color) []Hold {
+// remainingWork returns the remaining work of a colour, and the processes in an unknown state.
+func (s *Store) remainingWork(ctx context.Context, doc Doc, color sdk.Color) []Hold {
 	ro := newRoster()
 	kept, err := s.rosterOf(ctx, doc)
 	if err != nil {
 		s.emit(Warned{doc.Name, err.Error()})
 	}
-	ro.adopt(kept, true)
+	ro.merge(kept, true)
 	reports, err := s.backend.Agents(ctx)
 	if err != nil {
 		return []Hold{{Kind: Unreadable, Detail: err.Error()}}
 	}
-	ro.observe(time.Now(), reports)
-	ro.bury(s.cfg.dead)
-	return ro.drained(doc, color, doc.Revision, ro.starts(doc.Name, color, everyone), s.need)
+	ro.Observe(time.Now(), reports)
+	ro.MarkLeaving(s.readGoodbyes(ctx, ro.disappeared(reports)))
+	ro.excuseDeclaredDead(s.cfg.dead)
+	return holdsOf(certificate.Check(ro.Roster, doc.followed(), color, doc.Revision, certificate.Count(ro.Roster, doc.Name, color, anyProcess), s.need))
 }

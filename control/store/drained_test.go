@@ -12,12 +12,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// jobs is a part that runs one job.
+// jobs is an adapter that runs one job.
 type jobs struct {
 	client *sdk.Client
 	mu     sync.Mutex
 	work   sdk.Work
-	stays  bool // its gate does not follow the rules
+	stays  bool // does not hand over the job when the rules require it
 }
 
 func (j *jobs) Behind(*sdk.Channel) []string { return nil }
@@ -38,8 +38,8 @@ func (j *jobs) set(f func(*jobs)) {
 	j.client.Recheck()
 }
 
-// jobsOf gives a blue process of payment jobs.
-func (w *world) jobsOf(service string, color sdk.Color) *jobs {
+// jobsOf adds a job to a process of the service and colour.
+func (w *testCluster) jobsOf(service string, color sdk.Color) *jobs {
 	for _, c := range w.clients {
 		if id := c.Identity(); id.Service == service && id.Color == color {
 			j := &jobs{client: c}
@@ -51,9 +51,9 @@ func (w *world) jobsOf(service string, color sdk.Color) *jobs {
 	return nil
 }
 
-// A job that runs holds the certificate, one that starts later revokes it.
+// A running job blocks the certificate. A job that starts later revokes it.
 func TestJobsAreCertified(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		j := w.jobsOf("payment", sdk.Blue)
 		j.set(func(j *jobs) { j.work.Running, j.work.Starts = 1, 1 })
@@ -95,9 +95,9 @@ func TestJobsAreCertified(t *testing.T) {
 	})
 }
 
-// A part that declares jobs and does not say how they are is not taken at its word.
+// An adapter that declares jobs but does not report their state blocks the certificate.
 func TestSilentJobsHold(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		for _, c := range w.clients {
 			if id := c.Identity(); id.Service == "order" && id.Color == sdk.Blue {
@@ -109,17 +109,17 @@ func TestSilentJobsHold(t *testing.T) {
 	})
 }
 
-// Clocks of processes that are five minutes off, in both directions, change nothing:
-// neither is a release held, nor is anything certified that is not drained, nor does
-// a deployment count as warm too early or too late.
+// Process clocks that differ by five minutes, in both directions, have no effect. They do not
+// block a release, do not certify a colour that is not drained, and do not change when a
+// deployment counts as warm.
 func TestClockSkew(t *testing.T) {
 	for _, sign := range []time.Duration{-1, 0, 1} {
 		t.Run(fmt.Sprint(sign*5*time.Minute), func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
 				n := 0
 				w.skew = func(string) time.Duration {
 					n++
-					if sign != 0 && n%2 == 0 { // some processes are right
+					if sign != 0 && n%2 == 0 { // some clocks are correct
 						return 0
 					}
 					return sign * 5 * time.Minute
@@ -157,10 +157,10 @@ func TestClockSkew(t *testing.T) {
 	}
 }
 
-// A process that is cut from the backend, while it still serves, is not certified:
-// neither by who saw it nor by who comes later.
+// A process that loses its connection to the backend while it still serves blocks the
+// certificate. This holds for the store that saw its reports and for a later one.
 func TestCutWhileServing(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		var boot string
 		for b, c := range w.clients {
@@ -181,10 +181,10 @@ func TestCutWhileServing(t *testing.T) {
 	})
 }
 
-// An instance whose process does not report holds the colour in, and when it shows
-// up afterwards the certificate.
+// An instance without a process that reports blocks the close. If the instance appears after the
+// close has begun, it blocks the certificate.
 func TestStrangersHold(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		hosts := map[string][]Instance{"order": {{"10.0.0.1:20000", sdk.Blue}, {"10.0.0.1:20001", sdk.Blue}, {"10.0.0.2:20000", sdk.Blue}}}
 		s := w.another(WithRegistry(func(context.Context, []string) (map[string][]Instance, error) {
@@ -206,9 +206,53 @@ func TestStrangersHold(t *testing.T) {
 	})
 }
 
-// WaitDrained waits for whoever drains the colour and disturbs nobody.
+// A registry without any of the registered processes is the wrong one. No step may conclude from
+// it that no instances are left.
+func TestWrongRegistryHolds(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
+		w.shop()
+		for _, c := range w.clients {
+			c.AddPart("provider", sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
+		}
+		<-time.After(time.Minute) // all have reported the adapter
+		wrong := w.another(WithRegistry(func(context.Context, []string) (map[string][]Instance, error) { return nil, nil }))
+		before := w.doc().Text
+		refused := func(step string, err error) {
+			t.Helper()
+			wait := mustFail[*WaitError](t, err, "order/green unregistered", "--registry-namespace")
+			if w.doc().Text != before && step != "certify" {
+				t.Errorf("%s has published: %v", step, wait)
+			}
+		}
+		_, err := wrong.Activate(w.ctx, "checkout", sdk.Release{ID: "r1", Stable: sdk.Green})
+		refused("activate", err)
+		if _, err := w.store.Activate(w.ctx, "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
+			t.Fatal(err)
+		}
+		before = w.doc().Text
+		_, err = wrong.Close(w.ctx, "checkout", sdk.Blue)
+		refused("close", err)
+		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
+			t.Fatal(err)
+		}
+		_, err = wrong.Certify(w.ctx, "checkout", sdk.Blue)
+		refused("certify", err)
+		right := w.another(WithRegistry(func(_ context.Context, services []string) (map[string][]Instance, error) {
+			all := map[string][]Instance{}
+			for _, s := range services {
+				all[s] = []Instance{{"10.0.0.1:20000", sdk.Green}}
+			}
+			return all, nil
+		}))
+		if cert, err := right.Certify(w.ctx, "checkout", sdk.Blue); err != nil || !cert.Drained {
+			t.Errorf("with the right registry: %+v, %v", cert, err)
+		}
+	})
+}
+
+// WaitDrained waits for the operation that drains the colour, and does not disturb it.
 func TestWaitDrained(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		s := w.another(WithTimeout(3*time.Minute), WithProgress(time.Second))
 		type result struct {
@@ -238,12 +282,12 @@ func TestWaitDrained(t *testing.T) {
 	})
 }
 
-// What was drained by hand, and nobody certifies, is measured; a release that a
-// runner runs is not touched.
+// WaitDrained certifies a colour that an operator has taken out without a certificate. It
+// publishes nothing into a release that a runner controls.
 func TestWaitDrainedMeasures(t *testing.T) {
 	for _, byRunner := range []bool{false, true} {
 		t.Run(fmt.Sprintf("by runner %v", byRunner), func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
 				w.active()
 				s := w.another()
 				if byRunner {
@@ -271,7 +315,7 @@ func TestWaitDrainedMeasures(t *testing.T) {
 }
 
 func TestWaitDrainedNames(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		for _, c := range w.clients {
 			if c.Identity().Service == "gateway" {
@@ -291,9 +335,10 @@ func TestWaitDrainedNames(t *testing.T) {
 	})
 }
 
-// Two operators who drain one colour at once: one is told, and there is a certificate.
+// If two operators drain one colour at the same time, each of them may get a conflict. The colour
+// is certified in the end.
 func TestTwoOperatorsClose(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		errs := make(chan error, 2)
 		for range 2 {

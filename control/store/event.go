@@ -8,26 +8,26 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Event tells of the progress of an operation. The types of this file are all
-// there are. String is one line for people; the JSON form is for programs.
+// Event reports the progress of an operation. This file has all event types. String returns one
+// line of text for operators; the JSON form is for programs.
 type Event interface {
 	fmt.Stringer
 	event()
 }
 
-// Claimed says that the channel owns its services in the index.
+// Claimed reports that the channel owns its services in the index.
 type Claimed struct {
 	Channel  string   `json:"channel"`
 	Services []string `json:"services"`
 }
 
-// Released says that the channel's services may be claimed by others again.
+// Released reports that other channels may claim the channel's services again.
 type Released struct {
 	Channel  string   `json:"channel"`
 	Services []string `json:"services"`
 }
 
-// Published says that a document was replaced.
+// Published reports that a document was replaced.
 type Published struct {
 	Channel  string                  `json:"channel"`
 	Revision int64                   `json:"revision"`
@@ -37,7 +37,7 @@ type Published struct {
 	Stage    sdk.PerColor[sdk.Stage] `json:"stage"`
 }
 
-// Waiting says that who holds a wait has changed.
+// Waiting reports that the blockers of a wait have changed.
 type Waiting struct {
 	Channel  string `json:"channel"`
 	Revision int64  `json:"revision"`
@@ -45,7 +45,7 @@ type Waiting struct {
 	Holds    []Hold `json:"holds"`
 }
 
-// Progress says that a wait goes on, see [WithProgress].
+// Progress reports that a wait continues. See [WithProgress].
 type Progress struct {
 	Channel string        `json:"channel"`
 	What    string        `json:"what"`
@@ -54,41 +54,41 @@ type Progress struct {
 	Holds   []Hold        `json:"holds,omitempty"`
 }
 
-// Passed says that a wait is over.
+// Passed reports that a wait is over.
 type Passed struct {
 	Channel   string        `json:"channel"`
 	Revision  int64         `json:"revision"`
 	What      string        `json:"what"`
 	Took      time.Duration `json:"took"`
 	Processes int           `json:"processes"`
-	Forced    []Hold        `json:"forced,omitempty"` // those that an operator has overruled
+	Forced    []Hold        `json:"forced,omitempty"` // blockers that the operator has ignored
 }
 
-// Settling says that nothing but time is waited for.
+// Settling reports that the operation waits for a fixed time.
 type Settling struct {
 	Channel string        `json:"channel"`
 	What    string        `json:"what"`
 	For     time.Duration `json:"for"`
 }
 
-// Restarted says that a zero round or the quiet time has to be repeated.
+// Restarted reports that a zero round or the quiet time begins again.
 type Restarted struct {
 	Channel string `json:"channel"`
 	What    string `json:"what"`
 	Why     []Hold `json:"why"`
 }
 
-// Certified says that a colour is drained.
+// Certified reports that a colour has a certificate. It is drained unless a wait was forced.
 type Certified struct {
 	Certificate *Certificate `json:"certificate"`
 }
 
-// Revoked is an alarm: something was started on a colour that was certified.
+// Revoked is an alarm: work has started on a colour that was certified as drained.
 type Revoked struct {
 	Certificate *Certificate `json:"certificate"`
 }
 
-// Warned says something that an operator should know and that holds nothing.
+// Warned reports a problem that does not block the operation.
 type Warned struct {
 	Channel string `json:"channel"`
 	Text    string `json:"text"`
@@ -127,14 +127,14 @@ func (e Published) String() string {
 
 // String implements [fmt.Stringer].
 func (e Waiting) String() string {
-	return fmt.Sprintf("%s: waiting for %s at revision %d: %s", e.Channel, e.What, e.Revision, list(e.Holds))
+	return fmt.Sprintf("%s: waiting for %s at revision %d: %s", e.Channel, e.What, e.Revision, summarizeHolds(e.Holds))
 }
 
 // String implements [fmt.Stringer].
 func (e Progress) String() string {
 	text := fmt.Sprintf("%s: %s of %s: %s", e.Channel, e.After.Round(time.Second), e.Limit, e.What)
 	if len(e.Holds) > 0 {
-		text += ": " + list(e.Holds)
+		text += ": " + summarizeHolds(e.Holds)
 	}
 	return text
 }
@@ -142,7 +142,7 @@ func (e Progress) String() string {
 // String implements [fmt.Stringer].
 func (e Passed) String() string {
 	if len(e.Forced) > 0 {
-		return fmt.Sprintf("%s: FORCED past %s at revision %d: %s", e.Channel, e.What, e.Revision, list(e.Forced))
+		return fmt.Sprintf("%s: FORCED past %s at revision %d: %s", e.Channel, e.What, e.Revision, summarizeHolds(e.Forced))
 	}
 	return fmt.Sprintf("%s: %s at revision %d (%d processes, %s)", e.Channel, e.What, e.Revision, e.Processes, e.Took.Round(time.Millisecond))
 }
@@ -154,7 +154,7 @@ func (e Settling) String() string {
 
 // String implements [fmt.Stringer].
 func (e Restarted) String() string {
-	return fmt.Sprintf("%s: %s starts again: %s", e.Channel, e.What, list(e.Why))
+	return fmt.Sprintf("%s: %s starts again: %s", e.Channel, e.What, summarizeHolds(e.Why))
 }
 
 // String implements [fmt.Stringer].
@@ -169,19 +169,21 @@ func (e Certified) String() string {
 
 // String implements [fmt.Stringer].
 func (e Revoked) String() string {
-	return fmt.Sprintf("%s: ALARM: the certificate of %s is revoked: %s", e.Certificate.Channel, e.Certificate.Color, list(e.Certificate.Revoked.Why))
+	return fmt.Sprintf("%s: ALARM: the certificate of %s is revoked: %s", e.Certificate.Channel, e.Certificate.Color, summarizeHolds(e.Certificate.Revoked.Why))
 }
 
 // String implements [fmt.Stringer].
 func (e Warned) String() string { return fmt.Sprintf("%s: warning: %s", e.Channel, e.Text) }
 
-// maxHoldsInEvent keeps an event on a readable line.
+// maxHoldsInEvent keeps the text of an event on one readable line.
 const maxHoldsInEvent = 4
 
-func list(holds []Hold) string { return strings.Join(named(holds, maxHoldsInEvent), "; ") }
+func summarizeHolds(holds []Hold) string {
+	return strings.Join(describeHolds(holds, maxHoldsInEvent), "; ")
+}
 
-// named is a text for each hold, and of those beyond the limit how many they are.
-func named(holds []Hold, limit int) (parts []string) {
+// describeHolds returns a text for each blocker up to the limit, and the number of the others.
+func describeHolds(holds []Hold, limit int) (parts []string) {
 	for i, h := range holds {
 		if i == limit {
 			return append(parts, fmt.Sprintf("and %d more", len(holds)-i))

@@ -9,8 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The documents of a close, and the rule that keeps the last step back until
-// every process of the other colour has followed.
+// This example shows the documents of a close. Rule S2 forbids the last step until every process
+// of the other colour has converged.
 func ExampleCheck() {
 	cur := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 17, State: sdk.Active, Services: []string{"order"},
@@ -36,7 +36,7 @@ func ExampleCheck() {
 	// not yet: S2
 }
 
-// A refused operation says which rule forbids it; nothing was published.
+// An operation that is refused returns the rule that forbids it, and publishes nothing.
 func ExampleStore() {
 	ctx := context.Background()
 	s := store.New(store.NewMemory(), store.WithAuthor("ann"), store.WithObserver(func(e store.Event) { fmt.Println(e) }))

@@ -8,10 +8,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// TestFinishWaitsForItsOwnChannel: a caller that is blind in one of many idle channels
-// holds no other.
+// A caller that does not see all instances of one idle channel does not block other channels.
 func TestFinishWaitsForItsOwnChannel(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		w.clients[gateway].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []string {
 			if ch.Name == "a" {

@@ -2,26 +2,37 @@ package store
 
 import (
 	"testing"
-	"time"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestGoodbyeIsNotMissed(t *testing.T) {
-	for name, leaving := range map[string]bool{"with a goodbye": true, "without": false} {
+// A process that ends in good order between two commands does not count as missing in the second
+// one.
+func TestGoodbyeBetweenCommands(t *testing.T) {
+	for name, lost := range map[string]bool{"in good order": false, "lost": true} {
 		t.Run(name, func(t *testing.T) {
-			r := newRoster()
-			rep := sdk.Report{Identity: sdk.Identity{Service: "gateway", Boot: "b", Host: "pod-1"}, Seq: 1}
-			r.observe(time.Unix(1, 0), []sdk.Report{rep})
-			rep.Seq, rep.Leaving = 2, leaving
-			r.observe(time.Unix(2, 0), []sdk.Report{rep})
-			if present, _ := r.present(); len(present) != 1 {
-				t.Errorf("%d present while it is leaving, want 1: it may still be calling", len(present))
-			}
-			r.observe(time.Unix(3, 0), nil)
-			if _, missing := r.present(); (len(missing) == 0) != leaving {
-				t.Errorf("%d missing once it is gone", len(missing))
-			}
+			inWorld(t, func(t *testing.T, w *testCluster) {
+				gateway := w.active()
+				if lost {
+					w.lose(gateway)
+				} else {
+					w.stop(gateway)
+				}
+				next := w.another()
+				st, err := next.Status(w.ctx, "checkout")
+				if err != nil || (len(st.Holds) > 0) != lost {
+					t.Errorf("status: %v, %v", st.Holds, err)
+				}
+				if ids, err := w.another().Missing(w.ctx, "checkout"); err != nil || (len(ids) > 0) != lost {
+					t.Errorf("missing: %v, %v", ids, err)
+				}
+				_, err = next.Close(w.ctx, "checkout", sdk.Blue)
+				if lost {
+					_ = mustFail[*WaitError](t, err, gateway, "missing")
+				} else if err != nil {
+					t.Errorf("close: %v", err)
+				}
+			})
 		})
 	}
 }

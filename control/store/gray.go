@@ -12,8 +12,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// Gray is the part of a channel's document that says who comes to which colour. It is
-// a file of its own for whoever writes it, see [ParseGray].
+// Gray is the part of a channel's document that decides the colour of a request: the key and the
+// gray rules. Operators write it in a separate file, see [ParseGray].
 type Gray struct {
 	Key        string          `yaml:"key,omitempty" json:"key,omitempty"`
 	Salt       string          `yaml:"salt,omitempty" json:"salt,omitempty"`
@@ -22,20 +22,20 @@ type Gray struct {
 	Rings      []sdk.Ring      `yaml:"rings,omitempty" json:"rings,omitempty"`
 }
 
-// GrayOf is that part of a channel's document.
+// GrayOf returns the gray rules of a channel's document.
 func GrayOf(ch *sdk.Channel) Gray {
 	ch = ch.Clone()
 	return Gray{ch.Key, ch.Salt, ch.Attributes, ch.Entry, ch.Rings}
 }
 
-// into puts it in place of a document's own.
+// into replaces the gray rules of a document.
 func (g Gray) into(ch *sdk.Channel) {
 	ch.Key, ch.Salt, ch.Attributes, ch.Entry, ch.Rings = g.Key, g.Salt, g.Attributes, g.Entry, g.Rings
 	ch.Requires = ch.Needs()
 }
 
-// Validate reports everything that is wrong with it, also what is valid but cannot be
-// meant (see [sdk.Channel.Review]): each problem is an [sdk.FieldError].
+// Validate returns all errors in the rules. It also rejects rules that are valid but cannot be
+// intended (see [sdk.Channel.Review]). Each error is an [sdk.FieldError].
 func (g Gray) Validate() error {
 	ch := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "gray", Revision: 1, State: sdk.Active, Services: []string{"gray"},
@@ -48,15 +48,15 @@ func (g Gray) Validate() error {
 	return ch.Review(now())
 }
 
-// ParseGray reads it as strictly as a publisher reads a channel's document: errors
-// name line and field.
+// ParseGray parses a file with gray rules, as strictly as a channel's document before a publish.
+// Errors contain the line and the field.
 func ParseGray(text string) (Gray, error) {
 	var g Gray
 	err := sdk.ReadStrict(text, &g)
 	return g, err
 }
 
-// Gray returns who comes to which colour in a channel.
+// Gray returns the gray rules of a channel.
 func (s *Store) Gray(ctx context.Context, channel string) (Gray, error) {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
@@ -65,33 +65,34 @@ func (s *Store) Gray(ctx context.Context, channel string) (Gray, error) {
 	return GrayOf(doc.Channel), nil
 }
 
-// SetGray says anew who comes to which colour, and waits until all processes follow.
-// A release that runs in the channel goes on: shares and stages stay. Its error wraps
-// an [sdk.FieldError] for what is wrong with g.
+// SetGray replaces the gray rules of a channel and waits until all processes follow. It does not
+// change shares or stages, so a release in the channel continues. If g is invalid, the error
+// wraps an [sdk.FieldError].
 func (s *Store) SetGray(ctx context.Context, channel string, g Gray) (Doc, error) {
 	if err := g.Validate(); err != nil {
 		return Doc{}, err
 	}
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
 	}
-	next := step(r.doc.Channel)
+	next := nextRevision(r.doc.Channel)
 	g.into(next)
 	if reflect.DeepEqual(GrayOf(next), GrayOf(r.doc.Channel)) {
-		return r.doc, r.settled(ctx)
+		return r.doc, r.awaitConverged(ctx)
 	}
-	if err := s.haveLists(ctx, next); err != nil {
+	if err := s.checkLists(ctx, next); err != nil {
 		return r.doc, err
 	}
-	if err := r.beside(ctx, next, "gray rules"); err != nil {
+	if err := r.publishKeepingFence(ctx, next, "gray rules"); err != nil {
 		return r.doc, err
 	}
-	return r.doc, r.settled(ctx)
+	return r.doc, r.awaitConverged(ctx)
 }
 
-// haveLists makes sure that the lists which the rules name are there, and in force.
-func (s *Store) haveLists(ctx context.Context, ch *sdk.Channel) error {
+// checkLists returns an error if a list that the rules name does not exist or has expired, or if a
+// tenant is in two rings.
+func (s *Store) checkLists(ctx context.Context, ch *sdk.Channel) error {
 	var errs []error
 	lists := map[string]*condition.List{}
 	for _, name := range ch.Lists() {
@@ -102,11 +103,11 @@ func (s *Store) haveLists(ctx context.Context, ch *sdk.Channel) error {
 		}
 		errs = append(errs, err)
 	}
-	return errors.Join(append(errs, overlap(ch.Rings, lists)...)...)
+	return errors.Join(append(errs, checkRingOverlap(ch.Rings, lists)...)...)
 }
 
-// overlap finds tenants that the lists of two rings have in common.
-func overlap(rings []sdk.Ring, lists map[string]*condition.List) (errs []error) {
+// checkRingOverlap returns an error for each ring with a tenant that is in an earlier ring already.
+func checkRingOverlap(rings []sdk.Ring, lists map[string]*condition.List) (errs []error) {
 	has := func(r sdk.Ring, id string) bool {
 		return slices.Contains(r.In, id) || lists[r.List] != nil && lists[r.List].Has(id)
 	}
@@ -130,12 +131,12 @@ func overlap(rings []sdk.Ring, lists map[string]*condition.List) (errs []error) 
 	return errs
 }
 
-// ErrNoList is wrapped by the error for a list that is not there.
+// ErrNoList means that a list does not exist.
 var ErrNoList = errors.New("no such list")
 
-// List reads a list of ids.
+// List returns a list of ids.
 func (s *Store) List(ctx context.Context, name string) (*condition.List, error) {
-	text, err := s.load(ctx, sdk.ListDataID(name))
+	text, err := s.documents().Load(ctx, sdk.ListDataID(name))
 	if err == nil && text == "" {
 		err = ErrNoList
 	}
@@ -149,11 +150,11 @@ func (s *Store) List(ctx context.Context, name string) (*condition.List, error) 
 	return l, nil
 }
 
-// PutList publishes a list in place of what it was, under the next revision.
-// Processes whose rules name it follow by themselves.
+// PutList publishes the new content of a list under the next revision. Processes that use the list
+// in their rules load it by themselves.
 func (s *Store) PutList(ctx context.Context, l *condition.List) (condition.Header, error) {
 	id := sdk.ListDataID(l.Name)
-	old, err := s.load(ctx, id)
+	old, err := s.documents().Load(ctx, id)
 	if err != nil {
 		return l.Header, fmt.Errorf("list %s: %w", l.Name, err)
 	}
@@ -170,10 +171,10 @@ func (s *Store) PutList(ctx context.Context, l *condition.List) (condition.Heade
 	if err != nil {
 		return l.Header, fmt.Errorf("list %s: %w", l.Name, err)
 	}
-	if err := s.publish(ctx, id, text, old); err != nil {
+	if err := s.documents().Replace(ctx, id, text, old); err != nil {
 		return l.Header, fmt.Errorf("list %s: revision %d not published: %w", l.Name, next.Revision, err)
 	}
-	_, err = s.updateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+	_, err = s.documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		if ix.Lists == nil {
 			ix.Lists = map[string]int64{}
 		}
@@ -184,14 +185,13 @@ func (s *Store) PutList(ctx context.Context, l *condition.List) (condition.Heade
 	return next.Header, err
 }
 
-// lintRules reports what is valid in a channel's rules but cannot be meant, and lists
-// that are not there.
+// lintRules finds rules that are valid but cannot be intended, and lists that do not exist.
 func (s *Store) lintRules(ctx context.Context, where, text string) (findings []Finding) {
 	ch, err := sdk.ReviewChannel(text, now())
 	if ch == nil {
-		return nil // the document cannot be read, which is told elsewhere
+		return nil // the document cannot be read; another finding reports this
 	}
-	for _, err := range []error{err, s.haveLists(ctx, ch)} {
+	for _, err := range []error{err, s.checkLists(ctx, ch)} {
 		if err != nil {
 			findings = append(findings, Finding{Problem, where, err.Error(), "bluegreen gray set " + ch.Name + " FILE"})
 		}

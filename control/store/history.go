@@ -10,16 +10,17 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// HistoryPrefix + channel names the document that keeps the channel's history.
+// HistoryPrefix + channel is the name of the document with the channel's history.
 const HistoryPrefix = "bluegreen.history."
 
-// MaxHistory is how many documents of a channel are kept.
+// MaxHistory is the number of documents that the history of a channel keeps.
 const MaxHistory = 50
 
-// maxHistoryBytes keeps a history of large documents publishable.
+// maxHistoryBytes limits the size of a history, so that the backend accepts it.
 const maxHistoryBytes = sdk.MaxDocument - 4<<10
 
 // Entry is one document of a channel's history.
@@ -31,7 +32,7 @@ type Entry struct {
 	Document string    `yaml:"document" json:"document"`
 }
 
-// Channel returns the document's content.
+// Channel parses the document.
 func (e Entry) Channel() (*sdk.Channel, error) { return sdk.ParseChannel(e.Document) }
 
 type history struct {
@@ -40,9 +41,9 @@ type history struct {
 	Entries    []Entry `yaml:"entries"` // by revision
 }
 
-// History returns the channel's last documents, oldest first.
+// History returns the last documents of the channel, oldest first.
 func (s *Store) History(ctx context.Context, channel string) ([]Entry, error) {
-	text, err := s.load(ctx, HistoryPrefix+channel)
+	text, err := s.documents().Load(ctx, HistoryPrefix+channel)
 	if err != nil {
 		return nil, fmt.Errorf("history of %s: %w", channel, err)
 	}
@@ -58,9 +59,9 @@ func readHistory(channel, text string) (history, error) {
 	return h, nil
 }
 
-// remember appends a document to the history.
-func (s *Store) remember(ctx context.Context, name string, entry Entry) error {
-	return s.swap(ctx, HistoryPrefix+name, func(text string) (string, error) {
+// addToHistory appends a document to the history.
+func (s *Store) addToHistory(ctx context.Context, name string, entry Entry) error {
+	return s.documents().Edit(ctx, HistoryPrefix+name, func(text string) (string, error) {
 		h, err := readHistory(name, text)
 		if err != nil {
 			return "", err
@@ -75,7 +76,7 @@ func (s *Store) remember(ctx context.Context, name string, entry Entry) error {
 	})
 }
 
-// renderHistory drops the oldest entries until the rest fits.
+// renderHistory removes the oldest entries until the history fits.
 func renderHistory(h history) (string, error) {
 	for {
 		text, err := sdk.Render(h)
@@ -87,10 +88,10 @@ func renderHistory(h history) (string, error) {
 	}
 }
 
-// servingSince returns the first revision of the unbroken run, up to doc, in
-// which the colour is in.
+// servingSince returns the first revision since which the colour has been in without a break, up
+// to doc. It returns 0 if the colour is out in doc. A gap in the history counts as a break.
 func servingSince(entries []Entry, doc Doc, color sdk.Color) int64 {
-	if !serves(doc.Channel, color) {
+	if !fleet.Serves(doc.Channel, color) {
 		return 0
 	}
 	since := doc.Revision
@@ -99,7 +100,7 @@ func servingSince(entries []Entry, doc Doc, color sdk.Color) int64 {
 			continue
 		}
 		ch, err := e.Channel()
-		if err != nil || e.Revision != since-1 || !serves(ch, color) {
+		if err != nil || e.Revision != since-1 || !fleet.Serves(ch, color) {
 			break
 		}
 		since = e.Revision

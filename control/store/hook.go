@@ -13,22 +13,22 @@ type hook struct {
 	call  func(context.Context, Published) error
 }
 
-// WithHook adds a function that is called after each publish of a channel, by the
-// goroutine that runs the operation, once the document is in force: it is for
-// what else has to follow the share, such as the weights of a proxy at the edge.
-// Its context ends after the limit, or with the operation's.
+// WithHook adds a function that runs after each publish of a channel. It is for systems that must
+// follow the share, such as the weights of a proxy at the edge. The goroutine that runs the
+// operation calls it when the document is in force. The context of f ends after the limit, or
+// with the operation.
 //
-// A hook decides nothing. What it returns becomes a [Warned] event, a panic too;
-// the publish stands, since processes follow it already, and the operation goes
-// on. A hook sets what the event says, whatever was before: one that did not run,
-// because the operator's machine died in between, is made up for by the next.
+// A hook cannot stop an operation. An error or a panic of f becomes a [Warned] event. The publish
+// remains, because processes follow it already, and the operation continues.
+//
+// A hook must set the state that the event describes, whatever the state was before. Then the
+// next call corrects a call that is missing because the operator's machine failed.
 func WithHook(limit time.Duration, f func(ctx context.Context, p Published) error) Option {
 	return optionFunc(func(c *config) {
 		c.hooks = append(slices.Clip(c.hooks), hook{limit, f})
 	})
 }
 
-// runHooks calls the hooks one after the other.
 func (s *Store) runHooks(ctx context.Context, p Published) {
 	for _, h := range s.cfg.hooks {
 		if err := h.run(ctx, p); err != nil {

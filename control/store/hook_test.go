@@ -11,9 +11,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Each publish calls the hooks once, in order, when the document is in force.
+// Each publish calls the hooks once, in order, after the document is in force.
 func TestHooksFollowEveryPublish(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		var told []string
 		w.store = w.store.With(WithHook(time.Second, func(ctx context.Context, p Published) error {
 			doc, err := w.store.Document(ctx, p.Channel)
@@ -44,7 +44,8 @@ func TestHooksFollowEveryPublish(t *testing.T) {
 	})
 }
 
-// A hook that fails, hangs or panics undoes nothing and holds nothing up.
+// A hook that fails, hangs or panics does not revert the publish and does not block the
+// operation.
 func TestHookThatFails(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -56,7 +57,7 @@ func TestHookThatFails(t *testing.T) {
 		{"panics", func(context.Context, Published) error { panic("nil map") }, "panic: nil map"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
 				w.active()
 				after := 0
 				w.store = w.store.With(WithHook(3*time.Second, c.hook),

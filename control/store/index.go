@@ -8,65 +8,22 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Index returns the index; without one, an empty one at revision 0.
+// Index returns the index. If there is none, it returns an empty one with revision 0.
 func (s *Store) Index(ctx context.Context) (*sdk.Index, error) {
-	text, err := s.load(ctx, sdk.IndexDataID)
+	text, err := s.documents().Load(ctx, sdk.IndexDataID)
 	if err != nil {
 		return nil, fmt.Errorf("index: %w", err)
 	}
-	return readIndex(text)
+	return documents.ParseIndex(text)
 }
 
-func readIndex(text string) (*sdk.Index, error) {
-	if text == "" {
-		return &sdk.Index{APIVersion: sdk.APIVersion, Channels: map[string]int64{}, Owners: map[string]string{}}, nil
-	}
-	ix, err := sdk.ParseIndex(text)
-	if err != nil {
-		return nil, fmt.Errorf("index: %w", err)
-	}
-	if ix.Channels == nil {
-		ix.Channels = map[string]int64{}
-	}
-	if ix.Owners == nil {
-		ix.Owners = map[string]string{}
-	}
-	return ix, nil
-}
-
-// updateIndex changes the index by compare-and-swap, again if somebody else was
-// faster. change reports whether there is anything to write. The result is the
-// index as it is then.
-func (s *Store) updateIndex(ctx context.Context, above int64, change func(*sdk.Index) (bool, error)) (*sdk.Index, error) {
-	var result *sdk.Index
-	err := s.swap(ctx, sdk.IndexDataID, func(text string) (string, error) {
-		ix, err := readIndex(text)
-		if err != nil {
-			return "", err
-		}
-		dirty, err := change(ix)
-		if err != nil {
-			return "", err
-		}
-		result = ix
-		if !dirty && ix.Revision >= above {
-			return text, nil
-		}
-		ix.Revision = max(ix.Revision, above) + 1
-		if err := ix.Validate(); err != nil {
-			return "", fmt.Errorf("index: %w", err)
-		}
-		return ix.Document()
-	})
-	return result, err
-}
-
-// name notes a channel's revision in the index and returns the index's own.
-func (s *Store) name(ctx context.Context, channel string, revision int64) (int64, error) {
-	ix, err := s.updateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+// recordRevision records a channel's revision in the index, and returns the revision of the index.
+func (s *Store) recordRevision(ctx context.Context, channel string, revision int64) (int64, error) {
+	ix, err := s.documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		if ix.Channels[channel] >= revision {
 			return false, nil
 		}
@@ -79,10 +36,11 @@ func (s *Store) name(ctx context.Context, channel string, revision int64) (int64
 	return ix.Revision, nil
 }
 
-// claim makes the channel the owner of its services (S3), all of them or none.
+// claim makes the channel the owner of all its services (rule S3). It claims none if another
+// channel owns one of them.
 func (s *Store) claim(ctx context.Context, ch *sdk.Channel) error {
 	claimed := false
-	_, err := s.updateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+	_, err := s.documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		claimed = false
 		for _, svc := range ch.Services {
 			if owner := ix.Owners[svc]; owner != "" && owner != ch.Name {
@@ -99,8 +57,8 @@ func (s *Store) claim(ctx context.Context, ch *sdk.Channel) error {
 	return err
 }
 
-// claims reports whether the channel owns all its services.
-func (s *Store) claims(ctx context.Context, ch *sdk.Channel) (bool, error) {
+// ownsServices reports whether the channel owns all its services.
+func (s *Store) ownsServices(ctx context.Context, ch *sdk.Channel) (bool, error) {
 	ix, err := s.Index(ctx)
 	if err != nil {
 		return false, err
@@ -113,12 +71,12 @@ func (s *Store) claims(ctx context.Context, ch *sdk.Channel) (bool, error) {
 	return true, nil
 }
 
-// release gives the claims of an idle channel back, but for those on the services to
-// keep. Where the channel has a later revision, a release may have begun: they stay.
-func (s *Store) release(ctx context.Context, ch *sdk.Channel, keep ...string) error {
+// releaseClaims gives back the claims of an idle channel, except those on the services in keep. It
+// does nothing if the channel has a later revision, because a new release may have begun.
+func (s *Store) releaseClaims(ctx context.Context, ch *sdk.Channel, keep ...string) error {
 	channel := ch.Name
 	var released []string
-	_, err := s.updateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+	_, err := s.documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		released = nil
 		if ix.Channels[channel] > ch.Revision {
 			return false, nil
@@ -137,13 +95,13 @@ func (s *Store) release(ctx context.Context, ch *sdk.Channel, keep ...string) er
 	return err
 }
 
-// SetJitter sets the bound of the random delay before registry writes and
-// reports, for all processes.
+// SetJitter sets the upper limit of the random delay before registry writes and reports, for all
+// processes.
 func (s *Store) SetJitter(ctx context.Context, limit time.Duration) error {
 	if limit < 0 {
 		return fmt.Errorf("jitter: %s is negative", limit)
 	}
-	_, err := s.updateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+	_, err := s.documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		d := sdk.Duration(limit)
 		same := ix.Settings.JitterMax != nil && *ix.Settings.JitterMax == d
 		ix.Settings.JitterMax = &d
@@ -161,7 +119,7 @@ func (s *Store) Channels(ctx context.Context) ([]string, error) {
 	return slices.Sorted(maps.Keys(ix.Channels)), nil
 }
 
-// Create makes a channel that is idle. The error wraps [ErrExists] if there is one.
+// Create creates an idle channel. The error wraps [ErrExists] if the channel exists.
 func (s *Store) Create(ctx context.Context, channel string, services []string) (Doc, error) {
 	ix, err := s.Index(ctx)
 	if err != nil {
@@ -170,11 +128,11 @@ func (s *Store) Create(ctx context.Context, channel string, services []string) (
 	if _, there := ix.Channels[channel]; there {
 		return Doc{}, fmt.Errorf("channel %s: %w", channel, ErrExists)
 	}
-	text, err := s.load(ctx, sdk.ChannelDataID(channel))
+	text, err := s.documents().Load(ctx, sdk.ChannelDataID(channel))
 	if err != nil {
 		return Doc{}, fmt.Errorf("channel %s: %w", channel, err)
 	}
-	above, err := s.highest(ctx, channel, text)
+	above, err := s.highestRevision(ctx, channel, text)
 	if err != nil {
 		return Doc{}, err
 	}
@@ -182,22 +140,29 @@ func (s *Store) Create(ctx context.Context, channel string, services []string) (
 		APIVersion: sdk.APIVersion, Name: channel, Revision: above + 1, State: sdk.Idle,
 		Services: services, Share: sdk.Both(1), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
 	}
-	return s.put(ctx, ch, text, "create")
+	doc, err := s.publishChannel(ctx, ch, text, "create")
+	if err == nil {
+		s.warnSilentServices(ctx, doc)
+	}
+	return doc, err
 }
 
-// Basics are what a channel has beside its releases and gray rules. A field without a
-// value stands for what the channel has.
+// Basics are the settings of a channel that do not belong to its releases or gray rules. An empty
+// field keeps the current value.
 type Basics struct {
 	Services  []string
 	WhenEmpty sdk.WhenEmpty
 }
 
-// Configure gives an idle channel other basics. Its gray rules stay. The error wraps
-// [ErrNotFound] if there is no such channel.
+// Configure changes the basic settings of an idle channel. The gray rules stay. The error wraps
+// [ErrNotFound] if the channel does not exist.
 func (s *Store) Configure(ctx context.Context, channel string, to Basics) (Doc, error) {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
 		return Doc{}, err
+	}
+	if err := s.decidedOn(doc); err != nil {
+		return doc, err
 	}
 	if doc.IsActive() {
 		return doc, refuse(Order, doc.Channel, "a release runs in it; finish it first")
@@ -205,7 +170,7 @@ func (s *Store) Configure(ctx context.Context, channel string, to Basics) (Doc, 
 	if len(doc.Services) == 0 {
 		return doc, fmt.Errorf("channel %s was deleted: %w", channel, ErrNotFound)
 	}
-	next := step(doc.Channel)
+	next := nextRevision(doc.Channel)
 	if len(to.Services) > 0 {
 		next.Services = slices.Clone(to.Services)
 	}
@@ -215,14 +180,17 @@ func (s *Store) Configure(ctx context.Context, channel string, to Basics) (Doc, 
 	if SameRules(doc.Channel, next) {
 		return doc, nil
 	}
-	if doc, err = s.put(ctx, next, doc.Text, "configure"); err != nil {
+	if doc, err = s.publishChannel(ctx, next, doc.Text, "configure"); err != nil {
 		return doc, err
 	}
-	return doc, s.release(ctx, doc.Channel, next.Services...)
+	if len(to.Services) > 0 {
+		s.warnSilentServices(ctx, doc)
+	}
+	return doc, s.releaseClaims(ctx, doc.Channel, next.Services...)
 }
 
-// Delete takes an idle channel out of the index. Its document stays as a
-// tombstone, so that a channel of that name never goes back in revisions.
+// Delete removes an idle channel from the index. Its document stays as a tombstone, so that the
+// revisions of a later channel with the same name continue to rise.
 func (s *Store) Delete(ctx context.Context, channel string) error {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
@@ -231,16 +199,16 @@ func (s *Store) Delete(ctx context.Context, channel string) error {
 	if doc.IsActive() {
 		return refuse(Order, doc.Channel, "a release runs in it; finish it first")
 	}
-	next := step(doc.Channel)
+	next := nextRevision(doc.Channel)
 	next.Services = nil
 	Gray{}.into(next)
-	if _, err := s.put(ctx, next, doc.Text, "delete"); err != nil {
+	if _, err := s.publishChannel(ctx, next, doc.Text, "delete"); err != nil {
 		return err
 	}
-	if err := s.release(ctx, next); err != nil {
+	if err := s.releaseClaims(ctx, next); err != nil {
 		return err
 	}
-	_, err = s.updateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+	_, err = s.documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		_, there := ix.Channels[channel]
 		delete(ix.Channels, channel)
 		return there, nil
@@ -248,10 +216,10 @@ func (s *Store) Delete(ctx context.Context, channel string) error {
 	return err
 }
 
-// put publishes a channel's document over old, names it in the index and keeps
-// it in the history.
-func (s *Store) put(ctx context.Context, ch *sdk.Channel, old, note string) (Doc, error) {
-	ch.Publish = s.info(note)
+// publishChannel publishes a channel's document over old, records its revision in the index and
+// adds it to the history.
+func (s *Store) publishChannel(ctx context.Context, ch *sdk.Channel, old, note string) (Doc, error) {
+	ch.Publish = s.publishInfo(note)
 	if err := ch.Validate(); err != nil {
 		return Doc{}, refuse(S1, ch, "%v", err)
 	}
@@ -262,17 +230,17 @@ func (s *Store) put(ctx context.Context, ch *sdk.Channel, old, note string) (Doc
 	if _, err := sdk.ParseChannelStrict(text); err != nil {
 		return Doc{}, refuse(S1, ch, "%v", err)
 	}
-	if err := s.publish(ctx, sdk.ChannelDataID(ch.Name), text, old); err != nil {
+	if err := s.documents().Replace(ctx, sdk.ChannelDataID(ch.Name), text, old); err != nil {
 		return Doc{}, fmt.Errorf("channel %s: revision %d not published: %w", ch.Name, ch.Revision, err)
 	}
 	doc := Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}
 	event := Published{ch.Name, ch.Revision, strings.TrimSpace(note), ch.State, ch.Share, ch.Stage}
 	s.emit(event)
 	defer s.runHooks(ctx, event)
-	if doc.Index, err = s.name(ctx, ch.Name, ch.Revision); err != nil {
+	if doc.Index, err = s.recordRevision(ctx, ch.Name, ch.Revision); err != nil {
 		return doc, fmt.Errorf("channel %s: revision %d is published, but not in the index (repair mends that): %w", ch.Name, ch.Revision, err)
 	}
-	if err := s.remember(ctx, doc.Name, Entry{doc.Revision, doc.Publish.At, doc.Publish.By, doc.Publish.Note, doc.Text}); err != nil {
+	if err := s.addToHistory(ctx, doc.Name, Entry{doc.Revision, doc.Publish.At, doc.Publish.By, doc.Publish.Note, doc.Text}); err != nil {
 		s.emit(Warned{ch.Name, "not in the history: " + err.Error()})
 	}
 	return doc, nil

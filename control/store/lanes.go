@@ -20,12 +20,12 @@ var (
 	ErrLaneNeeded = errors.New("the lane cannot end")
 )
 
-// LaneView is a lane with the processes that are in it.
+// LaneView is a lane with its processes.
 type LaneView struct {
 	Name string `json:"name"`
 	sdk.Lane
 	Processes []LaneProcess `json:"processes"`
-	Missing   []string      `json:"missing,omitempty"` // services that it names and that have no process in it
+	Missing   []string      `json:"missing,omitempty"` // services of the lane that have no process in it
 	InFlight  []string      `json:"inFlight,omitempty"`
 }
 
@@ -34,13 +34,13 @@ type LaneProcess struct {
 	Service string `json:"service"`
 	Host    string `json:"host"`
 	Version string `json:"version,omitempty"`
-	Unnamed bool   `json:"unnamed,omitempty"` // the lane does not name its service: it gets no requests
+	Unnamed bool   `json:"unnamed,omitempty"` // the lane does not list its service, so the process gets no requests
 }
 
 func (p LaneProcess) String() string { return p.Service + " on " + p.Host }
 
-// Lanes returns the lanes by name, and after them those that are not there and have
-// processes all the same.
+// Lanes returns the lanes, sorted by name. After them it returns lanes that do not exist but have
+// processes.
 func (s *Store) Lanes(ctx context.Context) ([]LaneView, error) {
 	ix, err := s.Index(ctx)
 	if err != nil {
@@ -53,7 +53,6 @@ func (s *Store) Lanes(ctx context.Context) ([]LaneView, error) {
 	return laneViews(ix, agents), nil
 }
 
-// laneViews is pure.
 func laneViews(ix *sdk.Index, agents []sdk.Report) []LaneView {
 	byName := map[string]*LaneView{}
 	for name, l := range ix.Lanes {
@@ -95,9 +94,9 @@ func laneViews(ix *sdk.Index, agents []sdk.Report) []LaneView {
 	return views
 }
 
-// SetLane opens a lane, or changes one. Its error wraps an [sdk.FieldError] for what is
-// wrong with it. unknown are services that it names and that nobody has heard of: a new
-// one, or a mistake.
+// SetLane opens or changes a lane. unknown lists the services of the lane that are not in
+// [Store.KnownServices]: they are new or misspelled. For invalid fields, the error wraps an
+// [sdk.FieldError].
 func (s *Store) SetLane(ctx context.Context, name string, l sdk.Lane) (unknown []string, err error) {
 	if why := condition.Never(l.When); why != "" {
 		return nil, fmt.Errorf("lane %s: %w", name, &sdk.FieldError{Field: "when", Err: fmt.Errorf("%w: can never match: %s", sdk.ErrInvalidDocument, why)})
@@ -108,7 +107,7 @@ func (s *Store) SetLane(ctx context.Context, name string, l sdk.Lane) (unknown [
 		}
 	}
 	l.By, l.At, l.Note = s.cfg.author, time.Now().UTC().Truncate(time.Second), s.cfg.note
-	ix, err := s.updateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+	_, err = s.documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		if ix.Lanes == nil {
 			ix.Lanes = map[string]sdk.Lane{}
 		}
@@ -118,26 +117,21 @@ func (s *Store) SetLane(ctx context.Context, name string, l sdk.Lane) (unknown [
 	if err != nil {
 		return nil, fmt.Errorf("lane %s: %w", name, err)
 	}
-	return s.unheard(ctx, ix, l.Services), nil
+	return s.unknownServices(ctx, l.Services), nil
 }
 
-// unheard returns the services that neither a channel nor a process names.
-func (s *Store) unheard(ctx context.Context, ix *sdk.Index, services []string) (unknown []string) {
-	agents, err := s.backend.Agents(ctx)
+// unknownServices returns the services that neither a channel lists nor a process reports.
+func (s *Store) unknownServices(ctx context.Context, services []string) []string {
+	known, err := s.KnownServices(ctx)
 	if err != nil {
-		return nil // it is for a warning only
+		return nil // the result is for a warning only
 	}
-	for _, service := range services {
-		if ix.Owners[service] == "" && !slices.ContainsFunc(agents, func(r sdk.Report) bool { return r.Identity.Service == service }) {
-			unknown = append(unknown, service)
-		}
-	}
-	return unknown
+	return slices.DeleteFunc(slices.Clone(services), func(service string) bool { return slices.Contains(known, service) })
 }
 
-// SetLaneHeader says in which header requests ask for a lane; "": in none.
+// SetLaneHeader sets the header by which requests select a lane. With "", no header does.
 func (s *Store) SetLaneHeader(ctx context.Context, header string) error {
-	_, err := s.updateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+	_, err := s.documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		same := ix.Settings.LaneHeader == header
 		ix.Settings.LaneHeader = header
 		return !same, nil
@@ -145,10 +139,10 @@ func (s *Store) SetLaneHeader(ctx context.Context, header string) error {
 	return err
 }
 
-// CloseLane lets no further request into a lane, and waits until all processes follow
-// and the last request in it has ended. It may be called again.
+// CloseLane stops new requests to a lane. It waits until all processes follow and no request in
+// the lane is in flight. It may be called again.
 func (s *Store) CloseLane(ctx context.Context, name string) error {
-	ix, err := s.updateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+	ix, err := s.documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		l, there := ix.Lanes[name]
 		if !there {
 			return false, fmt.Errorf("lane %s: %w", name, ErrNoLane)
@@ -171,13 +165,13 @@ func (s *Store) CloseLane(ctx context.Context, name string) error {
 	})
 }
 
-// RemoveLane waits until no process is left in a closed lane, and forgets it.
+// RemoveLane waits until a closed lane has no processes, and removes it.
 func (s *Store) RemoveLane(ctx context.Context, name string) error {
 	err := s.awaitLane(ctx, name, "processes are there; stop them", func(r *sdk.Report) bool { return r.Identity.Lane == name })
 	if err != nil {
 		return err
 	}
-	_, err = s.updateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+	_, err = s.documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		l, there := ix.Lanes[name]
 		if there && !l.Closing {
 			return false, fmt.Errorf("lane %s: %w: it was opened again", name, ErrLaneNeeded)
@@ -188,7 +182,7 @@ func (s *Store) RemoveLane(ctx context.Context, name string) error {
 	return err
 }
 
-// awaitLane waits until holds is true of no process, within the store's limit.
+// awaitLane waits until holds returns false for all processes, within the store's limit.
 func (s *Store) awaitLane(ctx context.Context, name, what string, holds func(*sdk.Report) bool) error {
 	for began := time.Now(); ; {
 		agents, err := s.backend.Agents(ctx)
@@ -210,19 +204,19 @@ func (s *Store) awaitLane(ctx context.Context, name, what string, holds func(*sd
 	}
 }
 
-// conditions are those of a file of their own.
+// conditions is the content of a file with conditions.
 type conditions struct {
 	When []sdk.Condition `yaml:"when"`
 }
 
-// Validate reports everything that is wrong with them.
+// Validate returns all errors in the conditions.
 func (c *conditions) Validate() error {
 	ix := sdk.Index{Revision: 1, Lanes: map[string]sdk.Lane{"lane": {Services: []string{"service"}, When: c.When}}}
 	return ix.Validate()
 }
 
-// ParseConditions reads a file with a list of conditions under when. Errors name line and
-// field.
+// ParseConditions parses a file that has a list of conditions under the key when. Errors contain
+// the line and the field.
 func ParseConditions(text string) ([]sdk.Condition, error) {
 	var c conditions
 	err := sdk.ReadStrict(text, &c)

@@ -19,24 +19,24 @@ func sortProcesses(p []Process) []Process {
 	return p
 }
 
-// Severity of a [Finding].
+// Severity is the severity of a [Finding].
 type Severity string
 
-// The severities.
+// Severities of findings.
 const (
-	Problem Severity = "problem" // must be mended
-	Notice  Severity = "notice"  // should be known; may be passing
+	Problem Severity = "problem" // must be repaired
+	Notice  Severity = "notice"  // for information; may disappear by itself
 )
 
-// Finding is something that is not as it should be.
+// Finding is a problem in the documents or processes.
 type Finding struct {
 	Severity Severity `json:"severity"`
 	Where    string   `json:"where"` // a document, or a process
 	Text     string   `json:"text"`
-	Mend     string   `json:"mend,omitempty"` // what helps
+	Mend     string   `json:"mend,omitempty"` // how to repair it
 }
 
-// String is one line.
+// String returns the finding on one line.
 func (f Finding) String() string {
 	text := fmt.Sprintf("%s: %s: %s", f.Severity, f.Where, f.Text)
 	if f.Mend != "" {
@@ -45,8 +45,8 @@ func (f Finding) String() string {
 	return text
 }
 
-// LintDocument judges the text of a channel's document as a publisher does,
-// without a backend.
+// LintDocument validates the text of a channel's document with the rules for a publish. It needs
+// no backend.
 func LintDocument(text string) []Finding {
 	if _, err := sdk.ReviewChannel(text, now()); err != nil {
 		return []Finding{{Severity: Problem, Where: "document", Text: err.Error()}}
@@ -54,11 +54,11 @@ func LintDocument(text string) []Finding {
 	return nil
 }
 
-// Lint looks at all documents and agents: documents that cannot be read, index
-// and documents that disagree, claims without a channel, services in two
-// channels, agents that are behind, and drained colours that have started work.
+// Lint checks all documents and process reports. It finds documents that cannot be read,
+// differences between the index and the documents, claims without a channel, services in two
+// channels, processes that lag behind, and drained colours that have started work.
 func (s *Store) Lint(ctx context.Context) ([]Finding, error) {
-	ixText, err := s.load(ctx, sdk.IndexDataID)
+	ixText, err := s.documents().Load(ctx, sdk.IndexDataID)
 	if err != nil {
 		return nil, fmt.Errorf("index: %w", err)
 	}
@@ -86,6 +86,8 @@ func (s *Store) Lint(ctx context.Context) ([]Finding, error) {
 	reports, err := s.backend.Agents(ctx)
 	if err != nil {
 		findings = append(findings, Finding{Problem, "agents", err.Error(), ""})
+	} else {
+		findings = append(findings, lintServices(docs, reports)...)
 	}
 	for _, name := range sortedKeys(docs) {
 		found, err := s.lintAgents(ctx, docs[name], reports)
@@ -99,7 +101,7 @@ func (s *Store) Lint(ctx context.Context) ([]Finding, error) {
 
 func (s *Store) lintChannel(ctx context.Context, name string, indexed int64) (Doc, []Finding, error) {
 	where := sdk.ChannelDataID(name)
-	text, err := s.load(ctx, where)
+	text, err := s.documents().Load(ctx, where)
 	if err != nil {
 		return Doc{}, nil, fmt.Errorf("%s: %w", where, err)
 	}
@@ -168,12 +170,25 @@ func lintOwners(ix *sdk.Index, docs map[string]Doc) []Finding {
 	return findings
 }
 
+// lintServices lists the services of idle channels from which no process reports. It skips active
+// channels, because lintAgents lists their blockers.
+func lintServices(docs map[string]Doc, reports []sdk.Report) (findings []Finding) {
+	for _, name := range sortedKeys(docs) {
+		if doc := docs[name]; !doc.IsActive() {
+			for _, line := range describeSilentServices(doc.Channel, reports) {
+				findings = append(findings, Finding{Notice, "channel " + name, line, "if a name is wrong: bluegreen channel set " + name + " --services …"})
+			}
+		}
+	}
+	return findings
+}
+
 func (s *Store) lintAgents(ctx context.Context, doc Doc, reports []sdk.Report) ([]Finding, error) {
 	var findings []Finding
 	r := newRoster()
-	r.observe(now(), reports)
+	r.Observe(now(), reports)
 	if doc.IsActive() {
-		for _, h := range r.standing(doc, s.need) {
+		for _, h := range holdsOf(r.Unconverged(doc.followed(), s.need)) {
 			severity := Notice
 			if h.Kind == Differs {
 				severity = Problem
@@ -182,9 +197,9 @@ func (s *Store) lintAgents(ctx context.Context, doc Doc, reports []sdk.Report) (
 		}
 	}
 	for _, c := range sdk.Colors {
-		cert, err := s.judged(ctx, doc, c, reports)
+		cert, err := s.checkCertificate(ctx, doc, c, reports)
 		if cert != nil && cert.Revoked != nil {
-			findings = append(findings, Finding{Problem, "channel " + doc.Name, fmt.Sprintf("%s is out, but has started work: %s", c, list(cert.Revoked.Why)), "do not restart it; bluegreen wait --drained measures again"})
+			findings = append(findings, Finding{Problem, "channel " + doc.Name, fmt.Sprintf("%s is out, but has started work: %s", c, summarizeHolds(cert.Revoked.Why)), "do not restart it; bluegreen wait --drained measures again"})
 		} else if err != nil {
 			return nil, err
 		}

@@ -9,71 +9,80 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Activate starts a release: it claims the channel's services, publishes both
-// colours full at 1:1, waits until everybody has converged, and then as long as
-// the longest request may take. From its return on, every request keeps to a
-// colour. The error wraps a [RuleError] of rule S3 if another channel has a
-// service of this one.
+// Activate starts a release. It claims the channel's services, publishes both colours as full
+// with shares 1:1, and waits until all processes have converged. Then it waits until requests
+// from before the release have ended (see [WithClientTimeout]). When it returns, every request
+// stays on one colour.
+//
+// Before it publishes, Activate waits until each colour of each service has a process, so that a
+// misspelled service name cannot start a release. The error wraps a [RuleError] of rule S3 if
+// another channel has claimed one of the services.
 func (s *Store) Activate(ctx context.Context, channel string, release sdk.Release) (Doc, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
 	}
 	if !r.doc.IsActive() {
-		r.look(ctx, nil)
-		r.with(func(ro *roster) { ro.begin(r.doc.Revision + 1) })
-		if err := r.noneNeutral(); err != nil {
+		r.observe(ctx, nil)
+		r.withRoster(func(ro *roster) { ro.beginRelease(r.doc.Revision + 1) })
+		if err := r.refuseUncoloured(); err != nil {
 			return r.doc, err
 		}
 		next, err := Activate(r.doc.Channel, release)
 		if err != nil {
 			return r.doc, err
 		}
-		if err := r.noneShared(ctx); err != nil {
+		if err := r.refuseSharedInterfaces(ctx); err != nil {
 			return r.doc, err
 		}
 		if err := s.claim(ctx, r.doc.Channel); err != nil {
 			return r.doc, err
 		}
-		if err := r.allReport(ctx); err != nil {
-			return r.doc, err
+		if err := r.awaitProcesses(ctx); err != nil { // nothing was published: give the claims back, so that another channel can have the services
+			return r.doc, errors.Join(err, s.releaseClaims(context.WithoutCancel(ctx), r.doc.Channel))
 		}
-		if err := r.keep(ctx, true); err != nil { // before anything of the release is there to be missed
+		if release.Jitter == 0 {
+			if next.Release.Jitter, err = r.adviseJitter(ctx); err != nil {
+				return r.doc, err
+			}
+		}
+		if err := r.saveRoster(ctx, true); err != nil { // before the first publish, so that no process of the release is forgotten
 			return r.doc, err
 		}
 		if err := r.publish(ctx, next, nil, "activate"); err != nil {
 			return r.doc, err
 		}
-		if err := s.claim(ctx, r.doc.Channel); err != nil { // again: a finish of before may have given them back
+		if err := s.claim(ctx, r.doc.Channel); err != nil { // again: a finish of the previous release may have given the claims back
 			return r.doc, err
 		}
 	}
-	if err := r.settled(ctx); err != nil {
+	if err := r.awaitConverged(ctx); err != nil {
 		return r.doc, err
 	}
-	return r.doc, r.rest(ctx, "requests from before the release end", s.cfg.settle)
+	return r.doc, r.waitFor(ctx, "requests from before the release end", s.cfg.settle)
 }
 
-// Open brings a colour in that is out: registered, converged, without a share.
-// [Store.Share] gives it one.
+// Open brings in a colour that is out. It returns when all processes have converged with the
+// colour registered. The colour has no share yet; [Store.Share] sets one.
 func (s *Store) Open(ctx context.Context, channel string, color sdk.Color) (Doc, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
 	}
-	if err := needActive(r.doc.Channel, color); err != nil {
+	if err := checkActive(r.doc.Channel, color); err != nil {
 		return r.doc, err
 	}
 	if r.doc.Stage.Of(color) == sdk.Out {
-		r.look(ctx, nil)
-		r.with(func(ro *roster) { ro.expect(ofColor(r.doc.Channel, color)) })
-		if err := r.noneNeutral(); err != nil {
+		r.observe(ctx, nil)
+		r.withRoster(func(ro *roster) { ro.Expect(fleet.OfColor(r.doc.Channel, color)) })
+		if err := r.refuseUncoloured(); err != nil {
 			return r.doc, err
 		}
-		if err := r.settled(ctx); err != nil {
+		if err := r.awaitConverged(ctx); err != nil {
 			return r.doc, err
 		}
 		next, err := Register(r.doc.Channel, color)
@@ -81,15 +90,23 @@ func (s *Store) Open(ctx context.Context, channel string, color sdk.Color) (Doc,
 			return r.doc, err
 		}
 	}
-	return r.doc, r.settled(ctx)
+	return r.doc, r.awaitConverged(ctx)
 }
 
-// Share sets how new decisions split. Before a colour gets its first share,
-// everybody must have converged; later steps do not wait before, only after.
+// Share sets the traffic weights of the colours for new requests. Before a colour gets its first
+// share, Share waits until all processes have converged. After the publish it always waits for
+// this.
 func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[int]) (Doc, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
+	}
+	for _, c := range sdk.Colors {
+		if share.Of(c) > 0 {
+			if err := r.checkDrains(ctx, c); err != nil {
+				return r.doc, err
+			}
+		}
 	}
 	next, err := Split(r.doc.Channel, share)
 	if err != nil {
@@ -97,7 +114,7 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 	}
 	for _, c := range sdk.Colors {
 		if r.doc.Share.Of(c) == 0 && share.Of(c) > 0 {
-			if err := r.settled(ctx); err != nil {
+			if err := r.awaitConverged(ctx); err != nil {
 				return r.doc, err
 			}
 			break
@@ -106,14 +123,18 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 	if err := r.publish(ctx, next, nil, fmt.Sprintf("share %d:%d", share.Blue, share.Green)); err != nil {
 		return r.doc, err
 	}
-	return r.doc, r.settled(ctx)
+	return r.doc, r.awaitConverged(ctx)
 }
 
-// Promote makes a colour full: it runs base consumer groups and jobs too.
+// Promote makes a colour full, so that it also runs the base consumer groups and jobs. It waits
+// until all processes have converged.
 func (s *Store) Promote(ctx context.Context, channel string, color sdk.Color) (Doc, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
+	}
+	if err := r.checkDrains(ctx, color); err != nil {
+		return r.doc, err
 	}
 	if !r.doc.IsActive() || r.doc.Stage.Of(color) != sdk.Full {
 		next, err := Promote(r.doc.Channel, color)
@@ -121,41 +142,43 @@ func (s *Store) Promote(ctx context.Context, channel string, color sdk.Color) (D
 			return r.doc, err
 		}
 	}
-	return r.doc, r.settled(ctx)
+	return r.doc, r.awaitConverged(ctx)
 }
 
-// Close drains a colour: no share, groups and jobs handed over, silent, out of
-// the registry, quiet. It returns the certificate. The other colour must be full.
+// Close drains a colour and returns the certificate. The other colour must be full. Close does
+// one step after the other: it removes the share, moves consumer groups and jobs to the other
+// colour, waits until no work is in flight, disables the colour in the registry, and certifies
+// that nothing starts on it.
 func (s *Store) Close(ctx context.Context, channel string, color sdk.Color) (*Certificate, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return nil, err
 	}
-	if err := needActive(r.doc.Channel, color); err != nil {
+	if err := checkActive(r.doc.Channel, color); err != nil {
 		return nil, err
 	}
-	if err := needOtherFull(r.doc.Channel, color); err != nil {
+	if err := checkOtherFull(r.doc.Channel, color); err != nil {
 		return nil, err
 	}
 	if r.doc.Stage.Of(color) != sdk.Out {
-		r.look(ctx, nil)
-		if err := r.noneNeutral(); err != nil {
+		r.observe(ctx, nil)
+		if err := r.refuseUncoloured(); err != nil {
 			return nil, err
 		}
-		if err := r.allReport(ctx); err != nil {
+		if err := r.awaitAllReport(ctx); err != nil {
 			return nil, err
 		}
-		if err := r.leave(ctx, color); err != nil {
+		if err := r.drainAndTakeOut(ctx, color); err != nil {
 			return nil, err
 		}
 	}
 	return r.certify(ctx, color)
 }
 
-// leave is steps 1 to 4 of a close.
-func (r *run) leave(ctx context.Context, color sdk.Color) error {
+// drainAndTakeOut does all steps of a close before the certificate.
+func (r *operation) drainAndTakeOut(ctx context.Context, color sdk.Color) error {
 	if r.doc.Share.Of(color) > 0 {
-		if err := r.settled(ctx); err != nil {
+		if err := r.awaitConverged(ctx); err != nil {
 			return err
 		}
 		next, err := Withhold(r.doc.Channel, color)
@@ -163,23 +186,23 @@ func (r *run) leave(ctx context.Context, color sdk.Color) error {
 			return err
 		}
 	} else if hasGuests(r.doc.Channel, color) {
-		next, err := valid(withoutGuests(r.doc.Channel, color))
+		next, err := validated(withoutGuests(r.doc.Channel, color))
 		if err := r.publish(ctx, next, err, "close "+color.String()+": no passes"); err != nil {
 			return err
 		}
 	}
-	if err := r.settled(ctx); err != nil {
+	if err := r.awaitConverged(ctx); err != nil {
 		return err
 	}
 	if r.doc.Stage.Of(color) > sdk.Registered {
-		if err := r.rest(ctx, "messages under way arrive", r.cfg.linger); err != nil {
+		if err := r.waitFor(ctx, "messages under way arrive", r.cfg.linger); err != nil {
 			return err
 		}
 		next, err := HandOver(r.doc.Channel, color)
 		if err := r.publish(ctx, next, err, "close "+color.String()+": groups and jobs handed over"); err != nil {
 			return err
 		}
-		if err := r.settled(ctx); err != nil {
+		if err := r.awaitConverged(ctx); err != nil {
 			return err
 		}
 	}
@@ -189,28 +212,30 @@ func (r *run) leave(ctx context.Context, color sdk.Color) error {
 	return r.takeOut(ctx, color, "close")
 }
 
-func (r *run) takeOut(ctx context.Context, color sdk.Color, op string) error {
+func (r *operation) takeOut(ctx context.Context, color sdk.Color, op string) error {
 	next, err := TakeOut(r.doc.Channel, color)
 	return r.publish(ctx, next, err, op+" "+color.String()+": out")
 }
 
-// Abort takes a colour back at once: its share and its groups and jobs go in one
-// publish that waits for nobody; out it goes when it is silent, at the latest
-// after the abort's limit. hard does both in one publish: what is under way on
-// the colour crosses. It returns the certificate; an error says also whether the
-// abort itself took effect, by the document.
+// Abort removes a colour from the release at once. The first publish takes away its share,
+// consumer groups and jobs, without a wait before it. Abort takes the colour out when its work
+// has ended, at the latest after the limit of [WithAbortLimit]. If hard is true, one publish does
+// all of this, and requests in flight on the colour continue as cross-colour calls.
+//
+// Abort returns the certificate. After an error, the channel's document shows whether the colour
+// has lost its share and whether it is out.
 func (s *Store) Abort(ctx context.Context, channel string, color sdk.Color, hard bool) (*Certificate, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return nil, err
 	}
-	if err := needActive(r.doc.Channel, color); err != nil {
+	if err := checkActive(r.doc.Channel, color); err != nil {
 		return nil, err
 	}
 	if r.doc.Stage.Of(color) == sdk.Out {
 		return r.certify(ctx, color)
 	}
-	r.look(ctx, nil)
+	r.observe(ctx, nil)
 	if hard {
 		next, err := WithdrawHard(r.doc.Channel, color)
 		if err := r.publish(ctx, next, err, "abort "+color.String()+" hard"); err != nil {
@@ -224,7 +249,7 @@ func (s *Store) Abort(ctx context.Context, channel string, color sdk.Color, hard
 			return nil, err
 		}
 	}
-	if err := r.abortSilence(ctx, color); err != nil {
+	if err := r.awaitWithinAbortLimit(ctx, color); err != nil {
 		return nil, err
 	}
 	if err := r.takeOut(ctx, color, "abort"); err != nil {
@@ -233,18 +258,19 @@ func (s *Store) Abort(ctx context.Context, channel string, color sdk.Color, hard
 	return r.certify(ctx, color)
 }
 
-// abortSilence waits for the zero rounds, but only so long: an abort goes on.
-func (r *run) abortSilence(ctx context.Context, color sdk.Color) error {
+// awaitWithinAbortLimit waits for the zero rounds, but not longer than the abort limit. After the
+// limit, the abort continues.
+func (r *operation) awaitWithinAbortLimit(ctx context.Context, color sdk.Color) error {
 	limit, cancel := context.WithTimeoutCause(ctx, r.cfg.abort, errAbortLimit)
 	defer cancel()
 	unforced := *r.Store
 	unforced.cfg.force = false
-	sub := &run{Store: &unforced, doc: r.doc, roster: r.roster}
-	err := sub.settled(limit)
+	sub := &operation{Store: &unforced, doc: r.doc, roster: r.roster}
+	err := sub.awaitConverged(limit)
 	if err == nil {
 		err = sub.zeroRounds(limit, color, r.cfg.abort)
 	}
-	r.doc = sub.doc
+	r.doc, r.countsAtZero, r.zeroAt = sub.doc, sub.countsAtZero, sub.zeroAt
 	w, isWait := errors.AsType[*WaitError](err)
 	switch {
 	case err == nil:
@@ -253,15 +279,16 @@ func (r *run) abortSilence(ctx context.Context, color sdk.Color) error {
 		return err
 	case errors.Is(err, errAbortLimit), isWait && w.Cause == nil:
 		r.emit(Warned{r.doc.Name, fmt.Sprintf("%s was not silent after %s; what is under way crosses", color, r.cfg.abort)})
-		return r.reread(ctx)
+		return r.reloadDocument(ctx)
 	}
 	return err
 }
 
 var errAbortLimit = errors.New("the abort's limit is reached")
 
-// reread takes up our own probe if the wait was cut while it was published.
-func (r *run) reread(ctx context.Context) error {
+// reloadDocument updates the operation to the current document. The wait may have ended while it
+// published a probe. It returns an error if another author has published.
+func (r *operation) reloadDocument(ctx context.Context) error {
 	doc, err := r.Document(ctx, r.doc.Name)
 	if err != nil {
 		return err
@@ -272,20 +299,27 @@ func (r *run) reread(ctx context.Context) error {
 	if doc.Publish.By != r.cfg.author || doc.Share != r.doc.Share || doc.Stage != r.doc.Stage || doc.State != r.doc.State {
 		return fmt.Errorf("channel %s: revision %d by %s came in between: %w", doc.Name, doc.Revision, doc.Publish.By, sdk.ErrConflict)
 	}
-	if doc.Index, err = r.name(ctx, doc.Name, doc.Revision); err != nil {
+	if doc.Index, err = r.recordRevision(ctx, doc.Name, doc.Revision); err != nil {
 		return err
 	}
 	r.doc = doc
 	return nil
 }
 
-// Finish ends a release: both colours full at 1:1, then idle, then the claims are
-// given back. Both colours must have a share's stage, and the processes of each
-// service must report one version ([WithMixedVersions] allows others).
+// Finish ends a release. It publishes both colours as full with shares 1:1, then sets the channel
+// to idle and gives the claims back.
+//
+// Both colours must be at least consuming. The processes of each service must report one version,
+// unless [WithMixedVersions] is set. Finish does not wait for a service without any process in
+// this release if the release has not shifted any traffic.
 func (s *Store) Finish(ctx context.Context, channel string) (Doc, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
+	}
+	r.skipUnusedServices(ctx)
+	if err := r.checkDrains(ctx, sdk.Colors[:]...); err != nil {
+		return r.doc, err
 	}
 	if r.doc.IsActive() {
 		if err := r.balance(ctx); err != nil {
@@ -296,21 +330,21 @@ func (s *Store) Finish(ctx context.Context, channel string) (Doc, error) {
 			return r.doc, err
 		}
 	}
-	if err := r.settled(ctx); err != nil {
+	if err := r.awaitConverged(ctx); err != nil {
 		return r.doc, err
 	}
-	return r.doc, s.release(ctx, r.doc.Channel)
+	return r.doc, s.releaseClaims(ctx, r.doc.Channel)
 }
 
-func (r *run) balance(ctx context.Context) error {
+func (r *operation) balance(ctx context.Context) error {
 	next, err := Balance(r.doc.Channel)
 	if err != nil {
 		return err
 	}
-	if err := r.settled(ctx); err != nil {
+	if err := r.awaitConverged(ctx); err != nil {
 		return err
 	}
-	if err := r.oneVersion(); err != nil {
+	if err := r.refuseMixedVersions(); err != nil {
 		return err
 	}
 	if r.doc.Stage == next.Stage && r.doc.Share == next.Share {
@@ -319,18 +353,19 @@ func (r *run) balance(ctx context.Context) error {
 	if err := r.publish(ctx, next, nil, "finish: both full, 1:1"); err != nil {
 		return err
 	}
-	return r.settled(ctx)
+	return r.awaitConverged(ctx)
 }
 
-// oneVersion makes sure that both sides run the same code before requests mix.
-func (r *run) oneVersion() error {
+// refuseMixedVersions returns an error if processes of a service report different versions: after
+// the release, requests use both colours.
+func (r *operation) refuseMixedVersions() error {
 	var mixed []string
-	r.with(func(ro *roster) {
-		present, _ := ro.present()
+	r.withRoster(func(ro *roster) {
+		present, _ := ro.Present()
 		for _, svc := range r.doc.Services {
 			versions := map[string]bool{}
 			for _, m := range present {
-				if id := m.last.Identity; id.Service == svc && id.Color != sdk.Neutral {
+				if id := m.Report.Identity; id.Service == svc && id.Color != sdk.Neutral {
 					versions[id.Version] = true
 				}
 			}
@@ -343,7 +378,7 @@ func (r *run) oneVersion() error {
 		return nil
 	}
 	text := "different versions run side by side: " + strings.Join(mixed, "; ")
-	if !r.cfg.mixed {
+	if !r.cfg.allowMixedVersions {
 		return refuse(Order, r.doc.Channel, "%s", text)
 	}
 	r.emit(Warned{r.doc.Name, text})
@@ -359,20 +394,20 @@ func sortedKeys[V any](m map[string]V) []string {
 	return keys
 }
 
-// WaitConverged waits until every expected process follows the channel's present
-// document; a limit of 0 is that of [WithTimeout].
+// WaitConverged waits until every expected process follows the channel's current document. A
+// limit of 0 stands for the limit of [WithTimeout].
 func (s *Store) WaitConverged(ctx context.Context, channel string, limit time.Duration) (Doc, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
 	}
-	return r.doc, r.await(ctx, "converged", cmp.Or(limit, r.cfg.timeout), r.converged)
+	return r.doc, r.await(ctx, "converged", cmp.Or(limit, r.cfg.timeout), r.unconverged)
 }
 
-// Fence leaves the store's fence in the channel's document, if it is not there:
-// a runner with a lower one does not publish from then on.
+// Fence writes the store's fence into the channel's document, if the document has another one.
+// From then on, a runner with a lower fence cannot publish.
 func (s *Store) Fence(ctx context.Context, channel string) (Doc, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
 	}

@@ -17,7 +17,7 @@ func asType[T error](err error) (T, bool) { return errors.AsType[T](err) }
 func share(blue, green int) sdk.PerColor[int] { return sdk.PerColor[int]{Blue: blue, Green: green} }
 
 func TestWholeRelease(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		for round, color := range []sdk.Color{sdk.Blue, sdk.Green} {
 			cert, err := w.store.Close(w.ctx, "checkout", color)
@@ -27,7 +27,7 @@ func TestWholeRelease(t *testing.T) {
 			if !cert.Drained || cert.Color != color || len(cert.Roster) != 5 {
 				t.Fatalf("got certificate %+v, want drained %s with 5 processes", cert, color)
 			}
-			// Deploy: all processes of the colour are replaced, on other hosts.
+			// A deployment replaces all processes of the colour on other hosts.
 			for boot := range w.clients {
 				if id := w.clients[boot].Identity(); id.Color == color {
 					w.stop(boot)
@@ -75,8 +75,8 @@ func TestWholeRelease(t *testing.T) {
 	})
 }
 
-// checkHistory judges every step of the history again.
-func (w *world) checkHistory(doc Doc) {
+// checkHistory validates every step of the history again.
+func (w *testCluster) checkHistory(doc Doc) {
 	w.t.Helper()
 	entries, err := w.store.History(w.ctx, doc.Name)
 	if err != nil || len(entries) != int(doc.Revision) {
@@ -100,10 +100,24 @@ func (w *world) checkHistory(doc Doc) {
 	}
 }
 
-// A close does each step only after the one before was seen by everybody.
+// A close does each step only after all processes have converged at the one before.
 func TestCloseSteps(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	t.Run("all callers report", func(t *testing.T) { closeSteps(t, func(*testCluster, string) {}) })
+	t.Run("a caller does not report", func(t *testing.T) {
+		closeSteps(t, func(w *testCluster, order string) { w.counter(order).Undecided(w.doc().Revision + 1) }, "10s")
+	})
+	t.Run("a caller did not know the release at first", func(t *testing.T) {
+		closeSteps(t, func(w *testCluster, order string) { w.counter(order).Undecided(w.doc().Revision) })
+	})
+}
+
+// closeSteps closes blue and compares the steps. quiet has the expected quiet time, if there is
+// one.
+func closeSteps(t *testing.T, before func(w *testCluster, order string), quiet ...string) {
+	t.Helper()
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
+		before(w, "order-green-2")
 		w.events = nil
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
 			t.Fatal(err)
@@ -121,20 +135,20 @@ func TestCloseSteps(t *testing.T) {
 				got = append(got, "certified")
 			}
 		}
-		want := []string{
+		want := slices.Concat([]string{
 			"converged", "0:1 full/full", "converged", "0:1 registered/full", "converged",
 			"blue silent", "4s", "0:1 registered/full", "converged",
-			"0:1 out/full", "converged", "10s", "0:1 out/full", "converged", "certified",
-		}
+			"0:1 out/full", "converged",
+		}, quiet, []string{"0:1 out/full", "converged", "certified"})
 		if !slices.Equal(got, want) {
 			t.Errorf("got steps\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 	})
 }
 
-// Work that is under way anywhere, also outside the channel, keeps a colour in.
+// Work in flight in any process, also outside the channel, keeps a colour in.
 func TestCloseWaitsForWork(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		w.counter(gateway).Begin(sdk.Blue)
 		began, ended := time.Now(), time.Time{}
@@ -158,12 +172,12 @@ func TestCloseWaitsForWork(t *testing.T) {
 	})
 }
 
-// A chain that moves on between the rounds starts them again.
+// If a chain of requests continues between the zero rounds, the rounds start again.
 func TestZeroRoundsStartAgain(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		done := make(chan struct{})
-		go func() { // short requests that no round can see under way, for a while
+		go func() { // short requests that no round sees in flight
 			defer close(done)
 			for range 30 {
 				<-time.After(time.Second)
@@ -185,9 +199,9 @@ func TestZeroRoundsStartAgain(t *testing.T) {
 	})
 }
 
-// A process of the channel without a colour stops a release, unless allowed.
+// A process of the channel without a colour blocks a release, unless the operator allows it.
 func TestNeutralProcess(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		w.start("order", sdk.Neutral, "v1")
 		<-time.After(time.Minute)
@@ -207,13 +221,13 @@ func TestNeutralProcess(t *testing.T) {
 func TestCloseIsHeld(t *testing.T) {
 	tests := []struct {
 		name  string
-		upset func(w *world, gateway string)
+		upset func(w *testCluster, gateway string)
 		want  []string
 	}{
-		{"by who vanished", func(w *world, gateway string) {
-			w.later(10*time.Second, func() { w.lose(gateway) })
+		{"by who vanished", func(w *testCluster, gateway string) {
+			w.later(2*time.Second, func() { w.lose(gateway) })
 		}, []string{"gateway/neutral", "missing"}},
-		{"by who is blind", func(w *world, gateway string) {
+		{"by who is blind", func(w *testCluster, gateway string) {
 			w.clients[gateway].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []string {
 				if ch.Share.Blue == 0 {
 					return []string{"payment/blue"}
@@ -221,19 +235,19 @@ func TestCloseIsHeld(t *testing.T) {
 				return nil
 			}))
 		}, []string{"gateway/neutral", "blind payment/blue"}},
-		{"by who is busy", func(w *world, gateway string) {
+		{"by who is busy", func(w *testCluster, gateway string) {
 			w.counter(gateway).Begin(sdk.Blue)
 		}, []string{"gateway/neutral", "busy 1 blue requests in flight"}},
-		{"by agents that cannot be read", func(w *world, _ string) {
+		{"by agents that cannot be read", func(w *testCluster, _ string) {
 			w.store.backend = brokenAgents{w.memory}
 		}, []string{"unreadable", "half a report"}},
-		{"by too few processes", func(w *world, _ string) {
+		{"by too few processes", func(w *testCluster, _ string) {
 			w.store = w.store.With(WithReplicas(map[string]int{"order": 2, "payment/green": 1}))
 		}, []string{"order/blue short 1 of 2 processes", "order/green short"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
 				gateway := w.active()
 				tt.upset(w, gateway)
 				_, err := w.store.Close(w.ctx, "checkout", sdk.Blue)
@@ -253,7 +267,7 @@ func TestCloseIsHeld(t *testing.T) {
 	}
 }
 
-// brokenAgents cannot read one of the reports.
+// brokenAgents returns an error together with the reports.
 type brokenAgents struct{ *Memory }
 
 func (b brokenAgents) Agents(ctx context.Context) ([]sdk.Report, error) {
@@ -264,21 +278,21 @@ func (b brokenAgents) Agents(ctx context.Context) ([]sdk.Report, error) {
 func TestVanishedProcess(t *testing.T) {
 	tests := []struct {
 		name  string
-		after func(w *world, boot string)
+		after func(w *testCluster, boot string)
 		opts  []Option
 		held  bool
 	}{
-		{"holds", (*world).lose, nil, true},
-		{"declared dead", (*world).lose, []Option{WithDead("gateway-neutral-5")}, false},
-		{"replaced on its host", (*world).restart, nil, false},
-		{"another process elsewhere is no successor", func(w *world, gateway string) {
+		{"holds", (*testCluster).lose, nil, true},
+		{"declared dead", (*testCluster).lose, []Option{WithDead("gateway-neutral-5")}, false},
+		{"replaced on its host", (*testCluster).restart, nil, false},
+		{"another process elsewhere is no successor", func(w *testCluster, gateway string) {
 			w.lose(gateway)
 			w.start("gateway", sdk.Neutral, "v1")
 		}, nil, true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
 				gateway := w.active()
 				tt.after(w, gateway)
 				_, err := w.store.With(append(tt.opts, WithTimeout(30*time.Second))...).Close(w.ctx, "checkout", sdk.Blue)
@@ -290,10 +304,10 @@ func TestVanishedProcess(t *testing.T) {
 	}
 }
 
-// A wait that was about another operator's document proves nothing: the one who
-// waited gets a conflict, calls again, and goes on from what is there.
+// A wait for a document that another operator has replaced proves nothing. It ends with a
+// conflict. A second call continues from the current document.
 func TestTwoOperators(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		second := New(w.memory, WithAuthor("bob@desk"))
 		once := true
@@ -302,7 +316,7 @@ func TestTwoOperators(t *testing.T) {
 				return
 			}
 			once = false
-			if _, err := second.Share(w.ctx, "checkout", share(1, 9)); err != nil {
+			if _, err := second.With(WithForce(true)).Share(w.ctx, "checkout", share(1, 9)); err != nil {
 				t.Errorf("second operator: %v", err)
 			}
 		}))
@@ -319,12 +333,12 @@ func TestTwoOperators(t *testing.T) {
 	})
 }
 
-// One who waits finds out at once that the document was replaced, and by whom.
+// A wait ends soon after the document was replaced, and the error names the author.
 func TestWaitForReplacedDocument(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		w.counter(gateway).Begin(sdk.Blue)
-		w.later(40*time.Second+123*time.Millisecond, func() { // not at the moment of a probe
+		w.later(40*time.Second+123*time.Millisecond, func() { // not at the same time as a probe
 			if _, err := New(w.memory, WithAuthor("bob@desk")).Share(w.ctx, "checkout", share(0, 2)); err != nil {
 				t.Errorf("second operator: %v", err)
 			}
@@ -340,9 +354,10 @@ func TestWaitForReplacedDocument(t *testing.T) {
 	})
 }
 
-// Two channels that share a service: one claim wins, whatever the order.
+// If two channels with a common service start a release at the same time, exactly one claim
+// succeeds.
 func TestClaims(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.shop()
 		if _, err := w.store.Create(w.ctx, "billing", []string{"payment"}); err != nil {
 			t.Fatal(err)
@@ -365,17 +380,17 @@ func TestClaims(t *testing.T) {
 	})
 }
 
-// A finish that ends late takes no claims from the release after it.
+// A finish that ends late does not remove the claims of the next release.
 func TestLateFinish(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		must(t)(w.store.Finish(w.ctx, "checkout"))
 		idle := w.doc()
 		must(t)(w.store.Activate(w.ctx, "checkout", sdk.Release{ID: "r2"}))
-		if err := w.store.release(w.ctx, idle.Channel); err != nil {
+		if err := w.store.releaseClaims(w.ctx, idle.Channel); err != nil {
 			t.Fatal(err)
 		}
-		if is, err := w.store.claims(w.ctx, w.doc().Channel); err != nil || !is {
+		if is, err := w.store.ownsServices(w.ctx, w.doc().Channel); err != nil || !is {
 			t.Errorf("claimed %t, %v after a finish of the release before", is, err)
 		}
 	})

@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// awayOnce is a backend whose index cannot be reached for a while after a
-// channel's document was published.
+// awayOnce is a backend that cannot access the index for a while after the first publish of a
+// channel's document.
 type awayOnce struct {
 	*Memory
 	until atomic.Pointer[time.Time]
@@ -45,7 +45,7 @@ func (b *awayOnce) Publish(ctx context.Context, dataID, content, old string) err
 }
 
 func TestOutageBetweenDocumentAndIndexEndsNothing(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		backend := &awayOnce{Memory: w.memory}
 		w.store.backend = backend

@@ -8,18 +8,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Admit lets a guest come to a colour by passes that are signed with a key, in place of
-// what he could before. Guests whose time is over are left out. With messages, the
-// colour begins to consume if it does not: what it is sent by its guests' requests is
-// handled by its own code. It is pure.
+// Admit returns the document in which a guest may use a colour with signed passes. key is the
+// public key of the signer. The new permission replaces the guest's earlier one for this colour.
+// Admit also removes guests with an expired permission.
+//
+// If messages is true, a registered colour begins to consume, so that its own code handles the
+// messages that its guests' requests send. Admit is pure.
 func Admit(cur *sdk.Channel, g sdk.Guest, key string, messages bool, at time.Time) (*sdk.Channel, error) {
-	if err := needActive(cur, g.Color); err != nil {
+	if err := checkActive(cur, g.Color); err != nil {
 		return nil, err
 	}
 	if cur.Zero != nil && cur.Zero.Color == g.Color {
 		return nil, refuse(Order, cur, "%s; lift it first", cur.Zero)
 	}
-	next := step(cur)
+	next := nextRevision(cur)
 	if next.Passes == nil {
 		next.Passes = &sdk.Passes{}
 	}
@@ -33,21 +35,21 @@ func Admit(cur *sdk.Channel, g sdk.Guest, key string, messages bool, at time.Tim
 		next.Stage = next.Stage.With(g.Color, sdk.Consuming)
 	}
 	next.Requires = next.Needs()
-	return valid(next)
+	return validated(next)
 }
 
 func hasGuests(ch *sdk.Channel, color sdk.Color) bool {
 	return ch.Passes != nil && slices.ContainsFunc(ch.Passes.Guests, func(g sdk.Guest) bool { return g.Color == color })
 }
 
-// withoutGuests is the next document without the guests of a colour: one that closes
-// must get no new requests.
+// withoutGuests returns the next document without the guests of a colour. A colour that closes
+// must not get new requests.
 func withoutGuests(cur *sdk.Channel, color sdk.Color) *sdk.Channel {
 	return dismiss(cur, func(g sdk.Guest) bool { return g.Color == color })
 }
 
 func dismiss(cur *sdk.Channel, who func(sdk.Guest) bool) *sdk.Channel {
-	next := step(cur)
+	next := nextRevision(cur)
 	if next.Passes == nil {
 		return next
 	}
@@ -58,11 +60,11 @@ func dismiss(cur *sdk.Channel, who func(sdk.Guest) bool) *sdk.Channel {
 	return next
 }
 
-// Admit lets a guest come to a colour by passes signed with a key, see [Admit], and
-// waits until all processes follow. The colour must be registered; before its first
-// guest everybody must see it.
+// Admit lets a guest use a colour with signed passes, see the function [Admit], and waits until
+// all processes follow. The colour must be registered. If it has no share, Admit first waits
+// until all processes have converged.
 func (s *Store) Admit(ctx context.Context, channel string, g sdk.Guest, key string, messages bool) (Doc, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
 	}
@@ -72,19 +74,19 @@ func (s *Store) Admit(ctx context.Context, channel string, g sdk.Guest, key stri
 		return r.doc, err
 	}
 	if r.doc.Share.Of(g.Color) == 0 {
-		if err := r.settled(ctx); err != nil {
+		if err := r.awaitConverged(ctx); err != nil {
 			return r.doc, err
 		}
 	}
-	if err := r.beside(ctx, next, "pass for "+g.Name); err != nil {
+	if err := r.publishKeepingFence(ctx, next, "pass for "+g.Name); err != nil {
 		return r.doc, err
 	}
-	return r.doc, r.settled(ctx)
+	return r.doc, r.awaitConverged(ctx)
 }
 
-// Dismiss ends all passes of a guest.
+// Dismiss ends all passes of a guest, and waits until all processes follow.
 func (s *Store) Dismiss(ctx context.Context, channel, name string) (Doc, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
 	}
@@ -92,12 +94,12 @@ func (s *Store) Dismiss(ctx context.Context, channel, name string) (Doc, error) 
 	if r.doc.Passes == nil || !slices.ContainsFunc(r.doc.Passes.Guests, is) {
 		return r.doc, refuse(Order, r.doc.Channel, "%s is no guest", name)
 	}
-	next, err := valid(dismiss(r.doc.Channel, is))
+	next, err := validated(dismiss(r.doc.Channel, is))
 	if err != nil {
 		return r.doc, err
 	}
-	if err := r.beside(ctx, next, "no more passes for "+name); err != nil {
+	if err := r.publishKeepingFence(ctx, next, "no more passes for "+name); err != nil {
 		return r.doc, err
 	}
-	return r.doc, r.settled(ctx)
+	return r.doc, r.awaitConverged(ctx)
 }

@@ -1,29 +1,30 @@
 package store
 
 import (
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The functions of this file make the document of the next step from the present
-// one. They are pure: cur is not changed, and whether the step may be published
-// yet is for Check and the waits to say.
+// The functions of this file return the document of the next step. They are pure: they do not
+// change cur. They do not check whether the step may already be published; Check and the waits
+// do.
 
-func step(cur *sdk.Channel) *sdk.Channel {
+func nextRevision(cur *sdk.Channel) *sdk.Channel {
 	next := cur.Clone()
 	next.Revision++
 	next.Publish = sdk.PublishInfo{}
 	return next
 }
 
-// valid returns next if it is a valid document.
-func valid(next *sdk.Channel) (*sdk.Channel, error) {
+// validated returns next, or an error if next is not a valid document.
+func validated(next *sdk.Channel) (*sdk.Channel, error) {
 	if err := next.Validate(); err != nil {
 		return nil, refuse(S1, next, "%v", err)
 	}
 	return next, nil
 }
 
-func needActive(cur *sdk.Channel, color sdk.Color) error {
+func checkActive(cur *sdk.Channel, color sdk.Color) error {
 	if color != sdk.Blue && color != sdk.Green {
 		return refuse(Order, cur, "which colour? (blue or green)")
 	}
@@ -33,8 +34,9 @@ func needActive(cur *sdk.Channel, color sdk.Color) error {
 	return nil
 }
 
-// needOtherFull makes sure that somebody runs everything once color does not.
-func needOtherFull(cur *sdk.Channel, color sdk.Color) error {
+// checkOtherFull returns an error unless the other colour is full. Otherwise messages without a
+// colour and jobs would have no process after color has left.
+func checkOtherFull(cur *sdk.Channel, color sdk.Color) error {
 	other := color.Other()
 	if cur.Stage.Of(other) != sdk.Full {
 		return refuse(S1, cur, "%s is only %s; promote it before %s leaves", other, cur.Stage.Of(other), color)
@@ -42,38 +44,39 @@ func needOtherFull(cur *sdk.Channel, color sdk.Color) error {
 	return nil
 }
 
-// Activate starts a release: both colours full, 1:1. Nothing changes for calls
-// but that they keep to a colour from now on.
+// Activate returns the document that starts a release: both colours are full, with shares 1:1.
+// From then on each request stays on one colour. Nothing else changes for calls.
 func Activate(cur *sdk.Channel, release sdk.Release) (*sdk.Channel, error) {
 	if cur.IsActive() {
 		return nil, refuse(Order, cur, "the channel is active already")
 	}
-	next := step(cur)
+	next := nextRevision(cur)
 	next.State, next.Release, next.Passes = sdk.Active, release, nil
 	next.Stage, next.Share = sdk.Both(sdk.Full), sdk.Both(1)
-	return valid(next)
+	return validated(next)
 }
 
-// Register brings a colour in: enabled in the registry, no share yet.
+// Register returns the document in which a colour comes in: its instances are enabled in the
+// registry, and it has no share yet.
 func Register(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
-	if err := needActive(cur, color); err != nil {
+	if err := checkActive(cur, color); err != nil {
 		return nil, err
 	}
 	if cur.Stage.Of(color) != sdk.Out {
 		return nil, refuse(Order, cur, "%s is %s already", color, cur.Stage.Of(color))
 	}
-	next := step(cur)
+	next := nextRevision(cur)
 	next.Stage = next.Stage.With(color, sdk.Registered)
-	return valid(next)
+	return validated(next)
 }
 
-// Split sets the shares. A colour that gets one is raised to consuming; it must
-// be registered.
+// Split returns the document with new shares. A colour that gets a share must be registered;
+// Split raises it to consuming.
 func Split(cur *sdk.Channel, share sdk.PerColor[int]) (*sdk.Channel, error) {
-	if err := needActive(cur, sdk.Blue); err != nil {
+	if err := checkActive(cur, sdk.Blue); err != nil {
 		return nil, err
 	}
-	next := step(cur)
+	next := nextRevision(cur)
 	next.Share = share
 	for _, c := range sdk.Colors {
 		switch stage := cur.Stage.Of(c); {
@@ -84,12 +87,12 @@ func Split(cur *sdk.Channel, share sdk.PerColor[int]) (*sdk.Channel, error) {
 			next.Stage = next.Stage.With(c, sdk.Consuming)
 		}
 	}
-	return valid(next)
+	return validated(next)
 }
 
-// Promote makes a consuming colour full.
+// Promote returns the document that raises a colour from consuming to full.
 func Promote(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
-	if err := needActive(cur, color); err != nil {
+	if err := checkActive(cur, color); err != nil {
 		return nil, err
 	}
 	switch cur.Stage.Of(color) {
@@ -99,23 +102,24 @@ func Promote(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 	default:
 		return nil, refuse(Order, cur, "%s is %s; give it a share before it is promoted", color, cur.Stage.Of(color))
 	}
-	next := step(cur)
+	next := nextRevision(cur)
 	next.Stage = next.Stage.With(color, sdk.Full)
-	return valid(next)
+	return validated(next)
 }
 
-// zeroShare takes the share of a colour; the other one always has some.
+// zeroShare sets the share of a colour to 0, and that of the other colour to at least 1.
 func zeroShare(share sdk.PerColor[int], color sdk.Color) sdk.PerColor[int] {
 	other := color.Other()
 	return share.With(color, 0).With(other, max(1, share.Of(other)))
 }
 
-// Withhold is the first step of closing a colour: no new decision for it.
+// Withhold returns the document of the first step of a close: no new request is decided for the
+// colour.
 func Withhold(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
-	if err := needActive(cur, color); err != nil {
+	if err := checkActive(cur, color); err != nil {
 		return nil, err
 	}
-	if err := needOtherFull(cur, color); err != nil {
+	if err := checkOtherFull(cur, color); err != nil {
 		return nil, err
 	}
 	if cur.Share.Of(color) == 0 {
@@ -123,16 +127,16 @@ func Withhold(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 	}
 	next := withoutGuests(cur, color)
 	next.Share = zeroShare(cur.Share, color)
-	return valid(next)
+	return validated(next)
 }
 
-// HandOver is the second step of closing a colour: the other one takes over its
-// groups and jobs.
+// HandOver returns the document of the second step of a close: the other colour takes over the
+// consumer groups and jobs of the colour.
 func HandOver(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
-	if err := needActive(cur, color); err != nil {
+	if err := checkActive(cur, color); err != nil {
 		return nil, err
 	}
-	if err := needOtherFull(cur, color); err != nil {
+	if err := checkOtherFull(cur, color); err != nil {
 		return nil, err
 	}
 	if cur.Share.Of(color) != 0 {
@@ -141,31 +145,32 @@ func HandOver(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 	if cur.Stage.Of(color) <= sdk.Registered {
 		return nil, refuse(Order, cur, "%s is %s already", color, cur.Stage.Of(color))
 	}
-	next := step(cur)
+	next := nextRevision(cur)
 	next.Stage = next.Stage.With(color, sdk.Registered)
-	return valid(next)
+	return validated(next)
 }
 
-// TakeOut is the third step of closing a colour: it leaves the registry.
+// TakeOut returns the document of the third step of a close: the instances of the colour are
+// disabled in the registry.
 func TakeOut(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
-	if err := needActive(cur, color); err != nil {
+	if err := checkActive(cur, color); err != nil {
 		return nil, err
 	}
-	if err := needOtherFull(cur, color); err != nil {
+	if err := checkOtherFull(cur, color); err != nil {
 		return nil, err
 	}
 	if cur.Stage.Of(color) != sdk.Registered {
 		return nil, refuse(Order, cur, "%s is %s, not registered", color, cur.Stage.Of(color))
 	}
-	next := step(cur)
+	next := nextRevision(cur)
 	next.Stage = next.Stage.With(color, sdk.Out)
-	return valid(next)
+	return validated(next)
 }
 
-// Withdraw is the first step of an abort: no share and no groups or jobs for the
-// colour, in one publish. The other colour becomes full if it is not.
+// Withdraw returns the document of the first step of an abort. In one publish, the colour loses
+// its share, its consumer groups and its jobs. The other colour becomes full if it is not.
 func Withdraw(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
-	if err := needActive(cur, color); err != nil {
+	if err := checkActive(cur, color); err != nil {
 		return nil, err
 	}
 	if other := color.Other(); cur.Stage.Of(other) == sdk.Out {
@@ -174,23 +179,24 @@ func Withdraw(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 	next := withoutGuests(cur, color)
 	next.Share = zeroShare(cur.Share, color)
 	next.Stage = next.Stage.With(color, min(cur.Stage.Of(color), sdk.Registered)).With(color.Other(), sdk.Full)
-	return valid(next)
+	return validated(next)
 }
 
-// WithdrawHard is both steps of an abort in one publish: what is under way on
-// the colour crosses.
+// WithdrawHard returns a document that does both steps of an abort in one publish. Requests that
+// are in flight on the colour continue as cross-colour calls.
 func WithdrawHard(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 	next, err := Withdraw(cur, color)
 	if err != nil {
 		return nil, err
 	}
 	next.Stage = next.Stage.With(color, sdk.Out)
-	return valid(next)
+	return validated(next)
 }
 
-// Balance ends the work of a release: both colours full, 1:1.
+// Balance returns the document that ends the work of a release: both colours are full, with
+// shares 1:1.
 func Balance(cur *sdk.Channel) (*sdk.Channel, error) {
-	if err := needActive(cur, sdk.Blue); err != nil {
+	if err := checkActive(cur, sdk.Blue); err != nil {
 		return nil, err
 	}
 	for _, c := range sdk.Colors {
@@ -198,53 +204,52 @@ func Balance(cur *sdk.Channel) (*sdk.Channel, error) {
 			return nil, refuse(Order, cur, "%s is %s; open it and give it a share first", c, stage)
 		}
 	}
-	next := step(cur)
+	next := nextRevision(cur)
 	next.Stage, next.Share = sdk.Both(sdk.Full), sdk.Both(1)
-	return valid(next)
+	return validated(next)
 }
 
-// Deactivate ends a release: requests are not kept on a colour any more.
+// Deactivate returns the document that ends a release. Requests do not stay on one colour any
+// more.
 func Deactivate(cur *sdk.Channel) (*sdk.Channel, error) {
-	if err := needActive(cur, sdk.Blue); err != nil {
+	if err := checkActive(cur, sdk.Blue); err != nil {
 		return nil, err
 	}
 	if cur.Stage != sdk.Both(sdk.Full) || cur.Share.Blue != cur.Share.Green {
 		return nil, refuse(Order, cur, "both colours must be full with equal shares (they are %s:%s, %d:%d)",
 			cur.Stage.Blue, cur.Stage.Green, cur.Share.Blue, cur.Share.Green)
 	}
-	next := step(cur)
+	next := nextRevision(cur)
 	next.State, next.Passes = sdk.Idle, nil
-	return valid(next)
+	return validated(next)
 }
 
-// Probe publishes the same rules once more: every process reports its counters
-// afresh when it has seen them.
-func Probe(cur *sdk.Channel) (*sdk.Channel, error) { return valid(step(cur)) }
+// Probe returns the document with the same rules and a new revision. It makes every process
+// report its current counters.
+func Probe(cur *sdk.Channel) (*sdk.Channel, error) { return validated(nextRevision(cur)) }
 
-// Republish is Probe with a revision above a given one, to mend a store that was
-// restored from an old backup.
+// Republish returns the same document as [Probe], with a revision higher than above. It repairs a
+// backend that was restored from an old backup.
 func Republish(cur *sdk.Channel, above int64) (*sdk.Channel, error) {
-	next := step(cur)
+	next := nextRevision(cur)
 	next.Revision = max(next.Revision, above+1)
-	return valid(next)
+	return validated(next)
 }
 
-// Proof is what the last wait has shown about one channel.
+// Proof contains the results of the last wait that [Check] needs.
 type Proof struct {
-	// Serving has for each colour a revision that all its expected processes
-	// have converged at and since which it was in without a break; 0: not shown.
+	// Serving has a revision for each colour. All expected processes of the colour have converged
+	// at this revision, and the colour has been in since then without a break. 0 means that there
+	// is no such proof.
 	Serving sdk.PerColor[int64]
-	// Claimed says that all services of the channel are claimed in the index.
+	// Claimed is true if the channel has claimed all its services in the index.
 	Claimed bool
-	// Forced says that an operator takes the risk of a missing proof.
+	// Forced is true if an operator accepts the risk of a missing proof.
 	Forced bool
 }
 
-// serves reports whether a colour takes calls under the document.
-func serves(ch *sdk.Channel, color sdk.Color) bool { return ch.StageOf(color) >= sdk.Registered }
-
-// Check judges the publish of next over prev by the rules S1, S2 and S3. Every
-// publish of this package passes it right before its compare-and-swap.
+// Check validates the publish of next over prev by the rules S1, S2 and S3. This package calls it
+// directly before each compare-and-swap of a release step.
 func Check(prev, next *sdk.Channel, proof Proof) error {
 	if err := next.Validate(); err != nil {
 		return refuse(S1, next, "%v", err)
@@ -259,7 +264,7 @@ func Check(prev, next *sdk.Channel, proof Proof) error {
 		return refuse(S3, next, "the services of an active channel cannot change")
 	}
 	for _, c := range sdk.Colors {
-		if !serves(prev, c) || serves(next, c) {
+		if !fleet.Serves(prev, c) || fleet.Serves(next, c) {
 			continue
 		}
 		if err := checkLeave(prev, next, c, proof); err != nil {
@@ -271,7 +276,7 @@ func Check(prev, next *sdk.Channel, proof Proof) error {
 
 func checkLeave(prev, next *sdk.Channel, color sdk.Color, proof Proof) error {
 	other := color.Other()
-	if !serves(prev, other) || !serves(next, other) {
+	if !fleet.Serves(prev, other) || !fleet.Serves(next, other) {
 		return refuse(S2, next, "%s cannot leave in a publish in which %s is not in, or just comes in", color, other)
 	}
 	if at := proof.Serving.Of(other); !proof.Forced && (at <= 0 || at > prev.Revision) {

@@ -15,7 +15,7 @@ func stages(blue, green sdk.Stage) sdk.PerColor[sdk.Stage] {
 	return sdk.PerColor[sdk.Stage]{Blue: blue, Green: green}
 }
 
-// channel is an active one.
+// channel returns an active channel.
 func channel(split sdk.PerColor[int], stage sdk.PerColor[sdk.Stage]) *sdk.Channel {
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 7, State: sdk.Active, WhenEmpty: sdk.UseOther,
@@ -40,7 +40,7 @@ func TestSteps(t *testing.T) {
 		step  func(*sdk.Channel) (*sdk.Channel, error)
 		share sdk.PerColor[int]
 		stage sdk.PerColor[sdk.Stage]
-		rule  Rule // refused by
+		rule  Rule // the rule that refuses the step
 	}{
 		{"activate", idle, activate, share(1, 1), stages(sdk.Full, sdk.Full), ""},
 		{"activate twice", both, activate, share(0, 0), stages(0, 0), Order},
@@ -99,7 +99,7 @@ func TestSteps(t *testing.T) {
 func TestCheck(t *testing.T) {
 	prev := channel(share(0, 1), stages(sdk.Registered, sdk.Full))
 	edit := func(f func(*sdk.Channel)) *sdk.Channel {
-		next := step(prev)
+		next := nextRevision(prev)
 		f(next)
 		return next
 	}
@@ -138,7 +138,7 @@ func TestCheck(t *testing.T) {
 	}
 	t.Run("colours swap", func(t *testing.T) {
 		prev := channel(share(0, 1), stages(sdk.Out, sdk.Full))
-		next := step(prev)
+		next := nextRevision(prev)
 		next.Stage, next.Share = stages(sdk.Full, sdk.Out), share(1, 0)
 		for _, p := range []Proof{{Serving: sdk.Both[int64](7)}, {Forced: true}} {
 			if e := mustFail[*RuleError](t, Check(prev, next, p)); e.Rule != S2 {
@@ -159,37 +159,37 @@ func TestCheck(t *testing.T) {
 	})
 }
 
-// estate is the model that the property test holds the store to: processes that
-// follow at any pace, restart and vanish, and every document ever published.
-type estate struct {
+// publishModel is the model for the property test: processes that converge at any pace, restart and
+// disappear, and all published documents.
+type publishModel struct {
 	t      *rapid.T
 	memory *Memory
-	r      *run
-	docs   []*sdk.Channel // by revision - 1
+	r      *operation
+	docs   []*sdk.Channel // index: revision - 1
 	agents map[string]*sdk.Report
-	held   map[string][]int64 // the revisions that a process has ever converged at
+	held   map[string][]int64 // all revisions at which a process has converged
 	next   int
 }
 
-func (e *estate) join(service string, color sdk.Color) {
+func (e *publishModel) join(service string, color sdk.Color) {
 	e.next++
 	boot := fmt.Sprintf("b%d", e.next)
 	e.agents[boot] = &sdk.Report{Identity: sdk.Identity{Service: service, Color: color, Boot: boot, Host: boot}, Origin: sdk.FromSource}
 	e.follow(boot, 0)
 }
 
-// follow lets a process converge at a revision; 0: at none.
-func (e *estate) follow(boot string, revision int64) {
+// follow makes a process converge at a revision. 0 means at none.
+func (e *publishModel) follow(boot string, revision int64) {
 	e.held[boot] = append(e.held[boot], revision)
 	a := e.agents[boot]
 	a.Seq++
 	a.Channels = []sdk.ChannelReport{{Channel: "checkout", Revision: revision, Converged: revision}}
 	e.memory.PutAgent(*a)
-	e.r.look(context.Background(), nil)
+	e.r.observe(context.Background(), nil)
 }
 
-// step tries one of the pure steps by the real way of publishing.
-func (e *estate) step() {
+// step publishes the result of a random pure step in the same way as the operations do.
+func (e *publishModel) step() {
 	color := rapid.SampledFrom(sdk.Colors[:]).Draw(e.t, "color")
 	n, m := rapid.IntRange(-1, 3).Draw(e.t, "blue"), rapid.IntRange(0, 3).Draw(e.t, "green")
 	cur := e.r.doc.Channel
@@ -219,8 +219,8 @@ func (e *estate) step() {
 	e.docs = append(e.docs, e.r.doc.Channel)
 }
 
-// judge says by itself whether the publish was legal.
-func (e *estate) judge(prev *sdk.Channel, doc Doc) {
+// judge checks the publish with its own implementation of the rules.
+func (e *publishModel) judge(prev *sdk.Channel, doc Doc) {
 	next, err := sdk.ParseChannelStrict(doc.Text)
 	if err != nil {
 		e.t.Fatalf("invalid document: %v", err)
@@ -244,9 +244,9 @@ func (e *estate) judge(prev *sdk.Channel, doc Doc) {
 	}
 }
 
-// judgeLeave: each process of the other colour, gone or not, must once have
+// judgeLeave checks each process of the other colour, also those that are gone. It must have
 // converged at a revision since which that colour was in without a break.
-func (e *estate) judgeLeave(prev *sdk.Channel, color sdk.Color) {
+func (e *publishModel) judgeLeave(prev *sdk.Channel, color sdk.Color) {
 	other, found := color.Other(), false
 	for boot, a := range e.agents {
 		if a.Identity.Color != other || !prev.Has(a.Identity.Service) {
@@ -262,9 +262,9 @@ func (e *estate) judgeLeave(prev *sdk.Channel, color sdk.Color) {
 	}
 }
 
-// covered reports whether a process has converged at a revision since which the
-// colour was in.
-func (e *estate) covered(boot string, upTo int64, color sdk.Color) bool {
+// covered reports whether a process has converged at a revision since which the colour was in
+// without a break.
+func (e *publishModel) covered(boot string, upTo int64, color sdk.Color) bool {
 	for rev := upTo; rev >= 1; rev-- {
 		if e.docs[rev-1].StageOf(color) < sdk.Registered {
 			return false
@@ -276,20 +276,20 @@ func (e *estate) covered(boot string, upTo int64, color sdk.Color) bool {
 	return false
 }
 
-// No sequence of steps, whatever processes do meanwhile, publishes an invalid
-// document, adds and removes at once, or takes a colour out that the other one
-// cannot stand in for.
+// No sequence of steps publishes an invalid document, adds one colour and removes the other at
+// once, or takes a colour out before the other one can replace it. Processes may restart and
+// disappear at any time.
 func TestEveryPublishIsLegal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		ctx := context.Background()
-		e := &estate{t: t, memory: NewMemory(), agents: map[string]*sdk.Report{}, held: map[string][]int64{}}
+		e := &publishModel{t: t, memory: NewMemory(), agents: map[string]*sdk.Report{}, held: map[string][]int64{}}
 		s := New(e.memory, WithAuthor("test"))
 		doc, err := s.Create(ctx, "checkout", []string{"order", "payment"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		e.docs = append(e.docs, doc.Channel)
-		if e.r, err = s.begin(ctx, "checkout"); err != nil {
+		if e.r, err = s.beginOperation(ctx, "checkout"); err != nil {
 			t.Fatal(err)
 		}
 		if err := s.claim(ctx, doc.Channel); err != nil {
@@ -304,21 +304,21 @@ func TestEveryPublishIsLegal(t *testing.T) {
 			boot := rapid.SampledFrom(boots).Draw(t, "boot")
 			top := e.r.doc.Revision
 			switch rapid.IntRange(0, 11).Draw(t, "event") {
-			case 0, 1: // one follows, at any revision
+			case 0, 1: // one process converges at any revision
 				rev := rapid.Int64Range(0, top).Draw(t, "revision")
 				e.follow(boot, rev)
-			case 2, 3: // all follow
+			case 2, 3: // all processes converge
 				for _, b := range boots {
 					e.follow(b, top)
 				}
-			case 4: // one joins
+			case 4: // a process starts
 				if len(boots) < 6 {
 					id := e.agents[boot].Identity
 					e.join(id.Service, id.Color)
 				}
-			case 5: // one vanishes and is missed
+			case 5: // a process disappears without a goodbye
 				e.memory.RemoveAgent(boot)
-				e.r.look(ctx, nil)
+				e.r.observe(ctx, nil)
 			default:
 				e.step()
 			}

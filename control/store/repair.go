@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// highest returns the highest revision of the channel that anybody knows of: its
-// document (which may be broken), the index, the history and the agents.
-func (s *Store) highest(ctx context.Context, channel, text string) (int64, error) {
+// highestRevision returns the highest revision of the channel in its document (which may be
+// broken), the index, the history and the process reports.
+func (s *Store) highestRevision(ctx context.Context, channel, text string) (int64, error) {
 	top := int64(0)
 	if ch, err := sdk.ParseChannel(text); err == nil {
 		top = ch.Revision
@@ -40,17 +41,16 @@ func (s *Store) highest(ctx context.Context, channel, text string) (int64, error
 	return top, nil
 }
 
-// Repair publishes the channel's rules again above every revision that anybody
-// has seen: after a restore of an old backup, an edit at the console under an old
-// revision, or a crash between two publishes. A document that is broken or gone
-// is replaced by the last good one of the history.
+// Repair publishes the channel's rules again with a revision that is higher than all known ones.
+// Use it after a restore from an old backup, an edit at the console that kept the revision, or a
+// crash between two publishes. If the document is broken or missing, Repair takes the last valid
+// one from the history.
 //
-// An operator should look at what the document says first: a restored one may be
-// older than what the processes follow. It keeps S2: where the document would
-// take a colour out that the processes' rules have in, it is refused unless
-// forced.
+// Check the document first: a restored one may be older than the rules that the processes follow.
+// Repair keeps rule S2. Unless forced, it refuses a document that takes a colour out while the
+// newest document of the history has it in.
 func (s *Store) Repair(ctx context.Context, channel string) (Doc, error) {
-	text, err := s.load(ctx, sdk.ChannelDataID(channel))
+	text, err := s.documents().Load(ctx, sdk.ChannelDataID(channel))
 	if err != nil {
 		return Doc{}, fmt.Errorf("channel %s: %w", channel, err)
 	}
@@ -58,15 +58,15 @@ func (s *Store) Repair(ctx context.Context, channel string) (Doc, error) {
 	if err != nil {
 		s.emit(Warned{channel, err.Error()})
 	}
-	good, err := lastGood(channel, text, entries)
+	good, err := lastValidDocument(channel, text, entries)
 	if err != nil {
 		return Doc{}, err
 	}
-	above, err := s.highest(ctx, channel, text)
+	above, err := s.highestRevision(ctx, channel, text)
 	if err != nil {
 		return Doc{}, err
 	}
-	if err := s.noneLeaves(good, entries); err != nil {
+	if err := s.checkColoursStay(good, entries); err != nil {
 		return Doc{}, err
 	}
 	next, err := Republish(good, above)
@@ -78,15 +78,16 @@ func (s *Store) Repair(ctx context.Context, channel string) (Doc, error) {
 			return Doc{}, err
 		}
 	}
-	doc, err := s.put(ctx, next, text, "repair")
+	doc, err := s.publishChannel(ctx, next, text, "repair")
 	if err != nil {
 		return doc, err
 	}
 	return doc, s.repairIndex(ctx)
 }
 
-// lastGood is the document if it can be read, else the newest of the history.
-func lastGood(channel, text string, entries []Entry) (*sdk.Channel, error) {
+// lastValidDocument returns the document if it can be parsed, otherwise the newest valid one of the
+// history.
+func lastValidDocument(channel, text string, entries []Entry) (*sdk.Channel, error) {
 	ch, err := sdk.ParseChannel(text)
 	if err == nil && ch.Name == channel {
 		return ch, nil
@@ -102,9 +103,9 @@ func lastGood(channel, text string, entries []Entry) (*sdk.Channel, error) {
 	return nil, fmt.Errorf("channel %s: its document is broken and there is no history of it: %w", channel, err)
 }
 
-// noneLeaves refuses a document that takes a colour out which the newest one of
-// the history has in.
-func (s *Store) noneLeaves(ch *sdk.Channel, entries []Entry) error {
+// checkColoursStay returns an error if a colour is out in ch, but in according to the newest
+// document of the history.
+func (s *Store) checkColoursStay(ch *sdk.Channel, entries []Entry) error {
 	if len(entries) == 0 || s.cfg.force {
 		return nil
 	}
@@ -113,7 +114,7 @@ func (s *Store) noneLeaves(ch *sdk.Channel, entries []Entry) error {
 		return nil
 	}
 	for _, c := range sdk.Colors {
-		if serves(last, c) && !serves(ch, c) {
+		if fleet.Serves(last, c) && !fleet.Serves(ch, c) {
 			return refuse(S2, ch, "the document (revision %d) has %s out, but revision %d by %s has it in; force it, or restore that one",
 				ch.Revision, c, last.Revision, last.Publish.By)
 		}
@@ -121,7 +122,7 @@ func (s *Store) noneLeaves(ch *sdk.Channel, entries []Entry) error {
 	return nil
 }
 
-// repairIndex lifts the index above what any agent follows.
+// repairIndex raises the revision of the index above the revisions that processes report.
 func (s *Store) repairIndex(ctx context.Context) error {
 	reports, err := s.backend.Agents(ctx)
 	if err != nil {
@@ -131,6 +132,6 @@ func (s *Store) repairIndex(ctx context.Context) error {
 	for i := range reports {
 		top = max(top, reports[i].Index)
 	}
-	_, err = s.updateIndex(ctx, top, func(*sdk.Index) (bool, error) { return false, nil })
+	_, err = s.documents().UpdateIndex(ctx, top, func(*sdk.Index) (bool, error) { return false, nil })
 	return err
 }

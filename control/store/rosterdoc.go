@@ -6,35 +6,38 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// RosterPrefix + channel names the document that keeps who was seen in the
-// channel's release.
+// RosterPrefix + channel is the name of the document with the roster of the channel's release.
 const RosterPrefix = "bluegreen.roster."
 
-// rosterEvery is the least time between two writes of a roster during a wait: what
-// comes up meanwhile is written together.
-const rosterEvery = 5 * time.Second
+// rosterSaveInterval is the shortest interval between two writes of a roster during a wait. The
+// next write includes all changes since the last one.
+const rosterSaveInterval = 5 * time.Second
 
-// Roster is who was seen since a channel's release began and has not left in
-// order, so that a controller that starts later misses who vanished before.
+// Roster lists the processes that have reported since the release of a channel began, except
+// those that ended in good order. With it, a controller that starts later knows which processes
+// disappeared before.
 type Roster struct {
 	APIVersion string `yaml:"apiVersion" json:"apiVersion"`
 	Channel    string `yaml:"channel" json:"channel"`
-	Revision   int64  `yaml:"revision" json:"revision"` // +1 at each write
+	Revision   int64  `yaml:"revision" json:"revision"` // increases by 1 at each write
 	Began      int64  `yaml:"began" json:"began"`       // revision of the channel at which the release began
-	// Processes are by service/colour. Those of the channel and those who may call
-	// it are here.
+	// Processes are grouped by service/colour. They include the processes of the channel and
+	// those that may call it.
 	Processes map[string][]Rostered `yaml:"processes" json:"processes"`
 	Dead      []Death               `yaml:"dead,omitempty" json:"dead,omitempty"`
-	// Unkept is how many processes did not fit into the document.
+	// Unkept is the number of processes that did not fit into the document.
 	Unkept int `yaml:"unkept,omitempty" json:"unkept,omitempty"`
 }
 
@@ -44,23 +47,43 @@ type Rostered struct {
 	Host  string    `yaml:"host,omitempty" json:"host,omitempty"`
 	PID   int       `yaml:"pid,omitempty" json:"pid,omitempty"`
 	Start time.Time `yaml:"start,omitempty" json:"start,omitzero"`
-	// Excused says that it may vanish: it was certified as drained.
+	// Excused means that the process may disappear, because it was certified as drained.
 	Excused bool `yaml:"excused,omitempty" json:"excused,omitempty"`
 }
 
-// MarshalYAML puts a process on one line.
+// MarshalYAML writes a process on one line. It builds the node itself, because a roster may have
+// thousands of processes and [yaml.Node.Encode] writes and parses the text of each.
 func (p Rostered) MarshalYAML() (any, error) {
-	type plain Rostered
-	n := &yaml.Node{}
-	if err := n.Encode(plain(p)); err != nil {
-		return nil, err
+	n := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
+	add := func(field, tag, value string) {
+		n.Content = append(n.Content,
+			&yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: field},
+			&yaml.Node{Kind: yaml.ScalarNode, Tag: tag, Value: value})
 	}
-	n.Style = yaml.FlowStyle
+	add("boot", "!!str", p.Boot)
+	if p.Host != "" {
+		add("host", "!!str", p.Host)
+	}
+	if p.PID != 0 {
+		add("pid", "!!int", strconv.Itoa(p.PID))
+	}
+	if !p.Start.IsZero() {
+		add("start", "!!timestamp", p.Start.Format(time.RFC3339Nano))
+	}
+	if p.Excused {
+		add("excused", "!!bool", "true")
+	}
 	return n, nil
 }
 
-// Death is the word of a person, or of a hook that a person has given, that a
-// process which vanished does not run any more.
+func (p Rostered) equal(q Rostered) bool {
+	start := p.Start.Equal(q.Start)
+	p.Start, q.Start = time.Time{}, time.Time{}
+	return start && p == q
+}
+
+// Death records that a process which disappeared does not run any more. The statement comes from
+// an operator, or from an option such as [WithAlive].
 type Death struct {
 	Boot   string    `yaml:"boot" json:"boot"`
 	By     string    `yaml:"by" json:"by"`
@@ -68,7 +91,7 @@ type Death struct {
 	Reason string    `yaml:"reason" json:"reason"`
 }
 
-// Validate implements what [sdk.ReadStrict] asks for.
+// Validate returns all errors in the roster. [sdk.ReadStrict] calls it.
 func (d *Roster) Validate() error {
 	var errs []error
 	bad := func(field, format string, args ...any) {
@@ -101,7 +124,7 @@ func (d *Roster) Validate() error {
 	return errors.Join(errs...)
 }
 
-// splitKey reads service/colour.
+// splitKey parses service/colour.
 func splitKey(key string) (service string, color sdk.Color, err error) {
 	i := strings.LastIndexByte(key, '/')
 	if i < 1 {
@@ -114,10 +137,8 @@ func splitKey(key string) (service string, color sdk.Color, err error) {
 	return key[:i], color, err
 }
 
-func keyOf(id sdk.Identity) string { return id.Service + "/" + id.Color.String() }
-
-// Roster returns who is kept for the channel's release; nil if it has none, or the
-// release is over.
+// Roster returns the stored roster of the channel's release. It returns nil if there is none or
+// the release has ended.
 func (s *Store) Roster(ctx context.Context, channel string) (*Roster, error) {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
@@ -130,13 +151,13 @@ func (s *Store) rosterOf(ctx context.Context, doc Doc) (*Roster, error) {
 	if !doc.IsActive() {
 		return nil, nil
 	}
-	text, err := s.load(ctx, RosterPrefix+doc.Name)
+	text, err := s.documents().Load(ctx, RosterPrefix+doc.Name)
 	if err != nil {
 		return nil, fmt.Errorf("roster of %s: %w", doc.Name, err)
 	}
 	kept, err := readRoster(doc.Name, text)
 	if err != nil || kept == nil || kept.Began > doc.Revision {
-		return nil, err // one of a release that did not come about
+		return nil, err // the roster of a release that was never published
 	}
 	return kept, nil
 }
@@ -155,34 +176,46 @@ func readRoster(channel, text string) (*Roster, error) {
 	return d, nil
 }
 
-// adopt takes in what is kept: who is not known here was seen by another
-// controller. known says whether what is kept is newer than what is known of
-// processes that are.
-func (r *roster) adopt(d *Roster, newer bool) {
+// roster has the processes of a channel's release, and the state of its stored document.
+type roster struct {
+	*fleet.Roster
+	began   int64            // see [Roster]; 0: no release is known
+	dead    map[string]Death // by boot id
+	records int              // instances of the channel's services at the last read of the registry
+
+	revision   int64     // of the stored roster
+	saved      *Roster   // the roster that was stored or read last
+	savedAt    time.Time // when saved was stored
+	saveFailed bool      // the last attempt to store the roster failed
+}
+
+func newRoster() *roster { return &roster{Roster: fleet.NewRoster(), dead: map[string]Death{}} }
+
+// beginRelease starts a release. Processes that do not report now are not expected.
+func (r *roster) beginRelease(revision int64) {
+	r.Begin()
+	r.began, r.dead = revision, map[string]Death{}
+}
+
+// merge adds the processes and deaths of a stored roster, which another controller may have
+// written. newer means that the stored excuses are newer than those of known members.
+func (r *roster) merge(d *Roster, newer bool) {
 	if d == nil || d.Began < r.began {
 		return
 	}
-	if d.Began > r.began { // another release than the one that is remembered here
-		clear(r.members) // who is there is seen at the next look
-		r.begin(d.Began)
+	if d.Began > r.began { // another release than the one in memory
+		r.Roster = fleet.NewRoster() // the next reports have the current processes
+		r.beginRelease(d.Began)
 	}
+	var expected []fleet.Expected
 	for _, key := range sortedKeys(d.Processes) {
-		service, color, _ := splitKey(key) // validated
+		service, color, _ := splitKey(key) // d is valid
 		for _, p := range d.Processes[key] {
-			m := r.members[p.Boot]
-			if m == nil {
-				if r.settled[p.Boot] {
-					continue
-				}
-				m = &member{converged: map[string]int64{}, excused: p.Excused}
-				m.last.Identity = sdk.Identity{Service: service, Color: color, Boot: p.Boot, Host: p.Host, PID: p.PID, Start: p.Start}
-				r.members[p.Boot] = m
-			}
-			if newer {
-				m.excused = p.Excused
-			}
+			id := sdk.Identity{Service: service, Color: color, Boot: p.Boot, Host: p.Host, PID: p.PID, Start: p.Start}
+			expected = append(expected, fleet.Expected{Identity: id, Excused: p.Excused})
 		}
 	}
+	r.Restore(expected, newer)
 	for _, death := range d.Dead {
 		if _, known := r.dead[death.Boot]; !known {
 			r.dead[death.Boot] = death
@@ -191,25 +224,14 @@ func (r *roster) adopt(d *Roster, newer bool) {
 	r.revision = max(r.revision, d.Revision)
 }
 
-// document is what there is to keep: who is there, and who is missed. Who said
-// goodbye, was replaced, or was excused and is gone is settled.
+// document returns the roster to store.
 func (r *roster) document(channel string) *Roster {
 	d := &Roster{APIVersion: sdk.APIVersion, Channel: channel, Revision: r.revision + 1, Began: r.began, Processes: map[string][]Rostered{}}
-	present, missing := r.present()
-	kept := map[string]bool{}
-	for _, m := range slices.Concat(present, missing) {
-		id := m.last.Identity
-		kept[id.Boot] = true
-		d.Processes[keyOf(id)] = append(d.Processes[keyOf(id)], Rostered{
-			Boot: id.Boot, Host: id.Host, PID: id.PID, Start: id.Start.UTC().Truncate(time.Second), Excused: m.excused && m.listed,
+	for _, p := range r.Snapshot() {
+		key := fleet.Key(p.Identity)
+		d.Processes[key] = append(d.Processes[key], Rostered{
+			Boot: p.Boot, Host: p.Host, PID: p.PID, Start: p.Start.UTC().Truncate(time.Second), Excused: p.Excused,
 		})
-	}
-	for boot := range r.members {
-		if !kept[boot] {
-			r.settled[boot] = true
-		} else {
-			delete(r.settled, boot)
-		}
 	}
 	for _, list := range d.Processes {
 		slices.SortFunc(list, func(a, b Rostered) int { return cmp.Compare(a.Boot, b.Boot) })
@@ -220,9 +242,12 @@ func (r *roster) document(channel string) *Roster {
 	return d
 }
 
-// render writes the document. If it is too large, processes outside the channel are
-// left out first: the channel's own are what a certificate is about.
+// render returns the text of the roster. If the text is too long, render first removes processes
+// outside the channel, because a certificate is about the channel's own ones.
 func (d *Roster) render(own func(service string) bool, limit int) (string, error) {
+	shortened := *d
+	shortened.Processes = maps.Clone(d.Processes)
+	d = &shortened
 	for {
 		var b bytes.Buffer
 		enc := yaml.NewEncoder(&b)
@@ -237,9 +262,9 @@ func (d *Roster) render(own func(service string) bool, limit int) (string, error
 	}
 }
 
-// drop leaves out at least one process, and about as many as are bytes too many.
+// drop removes at least one process, and about as many as the excess of bytes requires.
 func (d *Roster) drop(own func(service string) bool, bytes int) {
-	const line = 120 // of one process, about
+	const line = 120 // approximate size of one process
 	keys := sortedKeys(d.Processes)
 	slices.SortStableFunc(keys, func(a, b string) int {
 		rank := func(key string) int {
@@ -258,35 +283,34 @@ func (d *Roster) drop(own func(service string) bool, bytes int) {
 	}
 }
 
-// change is the part of a document that is worth a write.
-func (d *Roster) change() string {
-	c := *d
-	c.Revision = 0
-	text, err := c.render(func(string) bool { return false }, 1<<30)
-	if err != nil {
-		return err.Error()
+// equal reports whether two rosters have the same content. It ignores their revisions.
+func (d *Roster) equal(e *Roster) bool {
+	sameList := func(a, b []Rostered) bool { return slices.EqualFunc(a, b, Rostered.equal) }
+	sameDeath := func(a, b Death) bool {
+		return a.Boot == b.Boot && a.By == b.By && a.Reason == b.Reason && a.At.Equal(b.At)
 	}
-	return text
+	return d.APIVersion == e.APIVersion && d.Channel == e.Channel && d.Began == e.Began && d.Unkept == e.Unkept &&
+		maps.EqualFunc(d.Processes, e.Processes, sameList) && slices.EqualFunc(d.Dead, e.Dead, sameDeath)
 }
 
-// keep writes the roster down if it has changed; unless it has to be now, not
-// sooner than some time after the last write. A backend that does not take it holds
-// nothing, but for the start of a release.
-func (r *run) keep(ctx context.Context, now bool) error {
+// saveRoster stores the roster if it has changed. Unless now is set, it does so at most once per
+// rosterSaveInterval. An error must stop only the start of a release and [Store.DeclareDead]; other
+// operations call trySaveRoster.
+func (r *operation) saveRoster(ctx context.Context, now bool) error {
 	r.shared.mu.Lock()
 	ro := r.roster
-	if ro.began == 0 || !now && time.Since(ro.keptAt) < rosterEvery {
+	if ro.began == 0 || !now && time.Since(ro.savedAt) < rosterSaveInterval {
 		r.shared.mu.Unlock()
 		return nil
 	}
-	changed := ro.document(r.doc.Name).change()
-	same := changed == ro.kept
+	next := ro.document(r.doc.Name)
+	same := ro.saved != nil && next.equal(ro.saved)
 	r.shared.mu.Unlock()
 	if same {
 		return nil
 	}
 	overtaken := false
-	err := r.swap(ctx, RosterPrefix+r.doc.Name, func(text string) (string, error) {
+	err := r.documents().Edit(ctx, RosterPrefix+r.doc.Name, func(text string) (string, error) {
 		there, err := readRoster(r.doc.Name, text)
 		if err != nil {
 			r.emit(Warned{r.doc.Name, err.Error() + "; it is written anew"})
@@ -294,38 +318,38 @@ func (r *run) keep(ctx context.Context, now bool) error {
 		r.shared.mu.Lock()
 		defer r.shared.mu.Unlock()
 		if overtaken = there != nil && there.Began > ro.began && there.Began <= r.doc.Revision; overtaken {
-			return text, nil // somebody has begun another release since
+			return text, nil // another operator has started a newer release
 		}
 		if there != nil && there.Began == ro.began {
-			ro.adopt(there, false)
+			ro.merge(there, false)
 		} else if there != nil {
 			ro.revision = max(ro.revision, there.Revision)
 		}
-		next := ro.document(r.doc.Name)
-		changed = next.change()
-		if there != nil && there.change() == changed {
+		next = ro.document(r.doc.Name)
+		if there != nil && there.equal(next) {
 			return text, nil
 		}
 		return next.render(r.doc.Has, sdk.MaxDocument)
 	})
 	r.shared.mu.Lock()
 	defer r.shared.mu.Unlock()
-	ro.keptAt = time.Now()
+	ro.savedAt = time.Now()
 	if err != nil {
 		return fmt.Errorf("roster of %s is not kept: %w", r.doc.Name, err)
 	}
 	if !overtaken {
-		ro.kept = changed
+		ro.saved = next
 	}
 	return nil
 }
 
-// keepOrWarn is keep where the operation goes on without.
-func (r *run) keepOrWarn(ctx context.Context, now bool) {
-	err := r.keep(ctx, now)
+// trySaveRoster stores the roster like saveRoster, but emits an event instead of returning an
+// error.
+func (r *operation) trySaveRoster(ctx context.Context, now bool) {
+	err := r.saveRoster(ctx, now)
 	r.shared.mu.Lock()
-	said := r.roster.unkept
-	r.roster.unkept = err != nil
+	said := r.roster.saveFailed
+	r.roster.saveFailed = err != nil
 	r.shared.mu.Unlock()
 	if err != nil && !said && ctx.Err() == nil {
 		r.emit(Warned{r.doc.Name, err.Error()})

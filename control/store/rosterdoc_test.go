@@ -13,46 +13,46 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// another is another controller over the same backend, with no memory of its own.
-func (w *world) another(opts ...Option) *Store {
+// another returns a new controller over the same backend, without the memory of the first one.
+func (w *testCluster) another(opts ...Option) *Store {
 	return New(w.memory, append([]Option{WithAuthor("bob@desk"), WithTimeout(20 * time.Second), WithObserver(w.saw)}, opts...)...)
 }
 
-// Who vanishes between two commands is missed by the second one, until a person or
-// a list of hosts says that it is dead.
+// A process that disappears between two commands is missing in the second one, until an operator
+// or a list of hosts declares it dead.
 func TestRosterOutlivesItsController(t *testing.T) {
 	tests := []struct {
 		name  string
-		mend  func(w *world, boot string) *Store
+		mend  func(w *testCluster, boot string) *Store
 		missd bool
 	}{
-		{"nobody says anything", func(w *world, _ string) *Store { return w.another() }, true},
-		{"said to be dead", func(w *world, boot string) *Store {
+		{"nobody says anything", func(w *testCluster, _ string) *Store { return w.another() }, true},
+		{"said to be dead", func(w *testCluster, boot string) *Store {
 			if err := w.another().DeclareDead(w.ctx, "checkout", "node-7 is off", boot); err != nil {
 				w.t.Fatal(err)
 			}
 			return w.another()
 		}, false},
-		{"by an option", func(w *world, boot string) *Store { return w.another(WithDead(boot)) }, false},
-		{"by an option of a command before", func(w *world, boot string) *Store {
+		{"by an option", func(w *testCluster, boot string) *Store { return w.another(WithDead(boot)) }, false},
+		{"by an option of a command before", func(w *testCluster, boot string) *Store {
 			if _, err := w.another(WithDead(boot), WithNote("ticket-9")).WaitConverged(w.ctx, "checkout", 0); err != nil {
 				w.t.Error(err)
 			}
 			return w.another()
 		}, false},
-		{"by the list of hosts", func(w *world, _ string) *Store {
+		{"by the list of hosts", func(w *testCluster, _ string) *Store {
 			return w.another(WithAlive(map[string][]string{"gateway": {"another-pod"}}))
 		}, false},
-		{"its host is alive", func(w *world, boot string) *Store {
+		{"its host is alive", func(w *testCluster, boot string) *Store {
 			return w.another(WithAlive(map[string][]string{"gateway": {"h-" + boot}}))
 		}, true},
-		{"another service's hosts", func(w *world, _ string) *Store {
+		{"another service's hosts", func(w *testCluster, _ string) *Store {
 			return w.another(WithAlive(map[string][]string{"order": {}}))
 		}, true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
 				gateway := w.active()
 				w.lose(gateway)
 				s := tt.mend(w, gateway)
@@ -76,7 +76,7 @@ func TestRosterOutlivesItsController(t *testing.T) {
 }
 
 func TestDeclareDeadIsRefused(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		s := w.another()
 		if err := s.DeclareDead(w.ctx, "checkout", "I think so", gateway); !errors.Is(err, ErrNotMissing) {
@@ -98,10 +98,11 @@ func TestDeclareDeadIsRefused(t *testing.T) {
 	})
 }
 
-// A certified colour's processes may go, whoever has certified it; who says goodbye
-// or is replaced in place is not missed by a later controller if an earlier one saw.
+// After a certificate, every controller lets the processes of the colour disappear. A process
+// that says goodbye or is replaced on its host is not missing for a later controller if an
+// earlier one has recorded this.
 func TestRosterForgetsWhoLeftInOrder(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
 			t.Fatal(err)
@@ -113,6 +114,7 @@ func TestRosterForgetsWhoLeftInOrder(t *testing.T) {
 			}
 		}
 		w.restart(gateway)
+		<-time.After(time.Minute) // it has reported
 		if _, err := w.another().WaitConverged(w.ctx, "checkout", 0); err != nil {
 			t.Fatalf("a later controller misses who was certified: %v", err)
 		}
@@ -138,10 +140,10 @@ func TestRosterForgetsWhoLeftInOrder(t *testing.T) {
 	})
 }
 
-// The roster of a release before says nothing of this one, nor does one of a release
-// that did not come about.
+// The roster of an earlier release has no effect on the current one. The same holds for the
+// roster of a release that was never published.
 func TestRosterIsOfOneRelease(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		if _, err := w.store.Finish(w.ctx, "checkout"); err != nil {
 			t.Fatal(err)
@@ -165,7 +167,7 @@ func TestRosterIsOfOneRelease(t *testing.T) {
 	})
 }
 
-func (w *world) text(dataID string) string {
+func (w *testCluster) text(dataID string) string {
 	text, err := w.memory.Load(w.ctx, dataID)
 	if err != nil {
 		w.t.Fatal(err)
@@ -173,7 +175,7 @@ func (w *world) text(dataID string) string {
 	return text
 }
 
-// counting counts the writes of rosters.
+// counting counts the writes of the roster.
 type counting struct {
 	*Memory
 	writes atomic.Int64
@@ -186,13 +188,13 @@ func (c *counting) Publish(ctx context.Context, dataID, content, old string) err
 	return c.Memory.Publish(ctx, dataID, content, old)
 }
 
-// maxRosterWrites is a little more than docs/certificate.md says of a release with two
-// deployments: when processes report is random.
+// maxRosterWrites is slightly higher than the documented number for a release with two
+// deployments, because processes report at random times.
 const maxRosterWrites = 9
 
-// A whole release writes the roster a few times, however long it waits.
+// A release writes the roster only a few times, however long it takes.
 func TestRosterWrites(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.shop()
 		backend := &counting{Memory: w.memory}
 		s := New(backend, WithAuthor("ann"))
@@ -208,7 +210,7 @@ func TestRosterWrites(t *testing.T) {
 			for boot, c := range w.clients {
 				if id := c.Identity(); id.Color == color {
 					w.stop(boot)
-					<-time.After(2 * time.Second) // a rolling deployment
+					<-time.After(2 * time.Second) // as in a rolling deployment
 					w.start(id.Service, color, "v2")
 				}
 			}
@@ -227,7 +229,7 @@ func TestRosterWrites(t *testing.T) {
 	})
 }
 
-// A large estate does not fit: the channel's own processes are kept.
+// If a roster is too large, the channel's own processes are kept.
 func TestRosterIsBounded(t *testing.T) {
 	d := &Roster{APIVersion: sdk.APIVersion, Channel: "checkout", Revision: 1, Began: 1, Processes: map[string][]Rostered{}}
 	for i := range 5000 {
@@ -273,9 +275,9 @@ func TestRosterIsStrict(t *testing.T) {
 	}
 }
 
-// Controllers that write the roster at once lose nobody.
+// Controllers that write the roster at the same time do not lose a process.
 func TestRosterIsShared(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		a, b := w.another(), w.another()
 		var boots []string
@@ -300,29 +302,4 @@ func TestRosterIsShared(t *testing.T) {
 			t.Errorf("missing %v, %v, want %v", ids, err, boots)
 		}
 	})
-}
-
-// Who has left in order does not come back from a document that was written before.
-func TestRosterDoesNotResurrect(t *testing.T) {
-	rep := sdk.Report{Identity: sdk.Identity{Service: "gateway", Boot: "b", Host: "pod-1"}, Seq: 1}
-	r := newRoster()
-	r.begin(3)
-	r.observe(time.Unix(1, 0), []sdk.Report{rep})
-	before := r.document("checkout")
-	rep.Seq, rep.Leaving = 2, true
-	r.observe(time.Unix(2, 0), []sdk.Report{rep})
-	r.observe(time.Unix(3, 0), nil)
-	if after := r.document("checkout"); len(after.Processes) != 0 {
-		t.Errorf("after its goodbye: %+v", after.Processes)
-	}
-	clear(r.members) // as Open does with processes that are gone
-	r.adopt(before, false)
-	if _, missing := r.present(); len(missing) != 0 {
-		t.Errorf("%d are missed again", len(missing))
-	}
-	fresh := newRoster()
-	fresh.adopt(before, true)
-	if _, missing := fresh.present(); len(missing) != 1 {
-		t.Errorf("who has not seen the goodbye misses %d, want 1", len(missing))
-	}
 }

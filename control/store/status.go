@@ -4,20 +4,32 @@ import (
 	"context"
 	"errors"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Status is a channel as it stands: its document, who follows it, what is
-// certified.
+// Status is the current state of a channel: its document, its processes and its certificates.
 type Status struct {
 	Channel      *sdk.Channel   `json:"channel"`
 	Hash         string         `json:"hash"`
 	Processes    []Process      `json:"processes"`
-	Others       int            `json:"others"`    // processes outside the channel
-	Converged    int            `json:"converged"` // of all processes
-	Holds        []Hold         `json:"holds"`     // what a wait would wait for now
+	Others       int            `json:"others"`    // number of processes outside the channel
+	Converged    int            `json:"converged"` // number of all processes that have converged
+	Holds        []Hold         `json:"holds"`     // current blockers of a wait
 	Certificates []*Certificate `json:"certificates,omitempty"`
-	Unreadable   string         `json:"unreadable,omitempty"` // why agents could not be read
+	Unreadable   string         `json:"unreadable,omitempty"` // why the process reports could not be read
+}
+
+// Expected returns the number of processes that have to converge: those that report and those
+// that are missing.
+func (s *Status) Expected() int {
+	n := len(s.Processes) + s.Others
+	for _, h := range s.Holds {
+		if h.Kind == Missing {
+			n++
+		}
+	}
+	return n
 }
 
 // Process is one process of a channel.
@@ -37,19 +49,19 @@ type Process struct {
 	Caps      []string            `json:"caps,omitempty"`
 	InFlight  sdk.PerColor[int64] `json:"inFlight"`
 	Starts    sdk.PerColor[int64] `json:"starts"`
-	Work      []sdk.Work          `json:"-"` // of messages and jobs, while the channel is active
+	Work      []sdk.Work          `json:"-"` // consumer groups and jobs, while the channel is active
 	Load      sdk.Load            `json:"-"`
 }
 
-// Status returns a channel's status. A revoked certificate is no error here: it
-// is in the status, and told as [Revoked] the first time.
+// Status returns the state of a channel. A revoked certificate is not an error here. It is part
+// of the result, and the first call that finds it emits a [Revoked] event.
 func (s *Store) Status(ctx context.Context, channel string) (*Status, error) {
 	reports, unreadable := s.backend.Agents(ctx)
 	return s.StatusWith(ctx, channel, reports, unreadable)
 }
 
-// StatusWith is Status for who looks at several channels at once: it takes what
-// [Store.Agents] has returned.
+// StatusWith returns the same as [Store.Status], but uses the results of [Store.Agents]. A caller
+// that needs several channels can so read the reports once.
 func (s *Store) StatusWith(ctx context.Context, channel string, reports []sdk.Report, unreadable error) (*Status, error) {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
@@ -68,7 +80,7 @@ func (s *Store) StatusWith(ctx context.Context, channel string, reports []sdk.Re
 	}
 	for i := range reports {
 		rep := &reports[i]
-		if _, held := behind(doc, rep); !held {
+		if _, blocks := fleet.CheckConverged(doc.followed(), rep); !blocks {
 			st.Converged++
 		}
 		if !doc.Has(rep.Identity.Service) {
@@ -82,13 +94,14 @@ func (s *Store) StatusWith(ctx context.Context, channel string, reports []sdk.Re
 	if err != nil {
 		s.emit(Warned{channel, err.Error()})
 	}
-	fresh.adopt(kept, true)
-	fresh.observe(now(), reports)
-	fresh.bury(s.cfg.dead)
-	st.Holds = fresh.standing(doc, s.need)
+	fresh.merge(kept, true)
+	fresh.Observe(now(), reports)
+	fresh.MarkLeaving(s.readGoodbyes(ctx, fresh.disappeared(reports)))
+	fresh.excuseDeclaredDead(s.cfg.dead)
+	st.Holds = holdsOf(fresh.Unconverged(doc.followed(), s.need))
 	st.Processes = sortProcesses(st.Processes)
 	for _, c := range sdk.Colors {
-		cert, err := s.judged(ctx, doc, c, reports)
+		cert, err := s.checkCertificate(ctx, doc, c, reports)
 		if err != nil && !errors.Is(err, ErrRevoked) {
 			return st, err
 		}
@@ -101,11 +114,11 @@ func (s *Store) StatusWith(ctx context.Context, channel string, reports []sdk.Re
 
 func process(doc Doc, rep *sdk.Report) Process {
 	c, _ := rep.Of(doc.Name)
-	_, held := behind(doc, rep)
+	_, blocks := fleet.CheckConverged(doc.followed(), rep)
 	id := rep.Identity
 	return Process{
 		Identity: id, Service: id.Service, Color: id.Color, Lane: id.Lane, Version: id.Version, Host: id.Host, PID: id.PID, Boot: id.Boot,
-		Revision: c.Revision, Converged: !held, Blind: c.Blind, Problems: rep.Problems, Caps: rep.Caps,
+		Revision: c.Revision, Converged: !blocks, Blind: c.Blind, Problems: rep.Problems, Caps: rep.Caps,
 		InFlight: c.InFlight, Starts: c.Starts, Work: c.Work, Load: c.Load,
 	}
 }
@@ -113,7 +126,7 @@ func process(doc Doc, rep *sdk.Report) Process {
 // Agents returns the newest report of every process.
 func (s *Store) Agents(ctx context.Context) ([]sdk.Report, error) { return s.backend.Agents(ctx) }
 
-// Rules returns all channels as a process would compile them that reads them now.
+// Rules returns the rules of all channels, as a process that reads them now would compile them.
 func (s *Store) Rules(ctx context.Context) (*sdk.Rules, error) {
 	ix, err := s.Index(ctx)
 	if err != nil {

@@ -4,21 +4,21 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"os"
 	"os/user"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Store reads and moves channels. Create one with [New]; all methods may be
-// called concurrently. It remembers which processes it has seen, per channel and
-// release, and misses those that vanish.
+// Store reads and changes channels. Create one with [New]. All methods are safe for concurrent
+// use. A Store remembers the processes that it has seen, per channel and release, and reports
+// those that disappear as missing.
 type Store struct {
 	backend Backend
 	cfg     config
@@ -26,35 +26,37 @@ type Store struct {
 }
 
 type shared struct {
-	mu      sync.Mutex
-	rosters map[string]*roster
-	written map[string]string // document → what this store has published last
-	// answered says that the backend has been there.
-	answered atomic.Bool
+	documents documents.State
+	mu        sync.Mutex // guards the fields below
+	rosters   map[string]*roster
+	// goodbyes has the processes that do not report any more, by boot id.
+	goodbyes map[string]goodbye
 }
 
 type config struct {
-	author    string
-	note      string
-	poll      time.Duration
-	settle    time.Duration
-	quiet     time.Duration
-	linger    time.Duration
-	abort     time.Duration
-	timeout   time.Duration
-	patience  time.Duration
-	force     bool
-	mixed     bool
-	neutral   bool
-	replicas  map[string]int
-	dead      map[string]bool
-	fence     int64
-	observers []func(Event)
-	hooks     []hook
-	registry  func(ctx context.Context, services []string) (map[string][]Instance, error)
-	alive     map[string]map[string]bool
-	progress  time.Duration
-	decided   int64
+	author string
+	note   string
+	poll   time.Duration
+	settle time.Duration
+	quiet  time.Duration
+	// quietFixed is true if the operator has set quiet. The quiet time then always applies.
+	quietFixed         bool
+	linger             time.Duration
+	abort              time.Duration
+	timeout            time.Duration
+	retryFor           time.Duration
+	force              bool
+	allowMixedVersions bool
+	allowNeutral       bool
+	replicas           map[string]int
+	dead               map[string]bool
+	fence              int64
+	observers          []func(Event)
+	hooks              []hook
+	registry           func(ctx context.Context, services []string) (map[string][]Instance, error)
+	alive              map[string]map[string]bool
+	progress           time.Duration
+	decided            int64
 }
 
 // Option configures a [Store].
@@ -64,62 +66,79 @@ type optionFunc func(*config)
 
 func (f optionFunc) apply(c *config) { f(c) }
 
-// WithAuthor names who publishes; the default is user@host.
+// WithAuthor sets the author of the published documents. The default is user@host.
 func WithAuthor(name string) Option { return optionFunc(func(c *config) { c.author = name }) }
 
-// WithNote says why, in documents and history.
+// WithNote adds the reason for the change to documents and history.
 func WithNote(note string) Option { return optionFunc(func(c *config) { c.note = note }) }
 
-// WithPoll sets how often agents are looked at; the default is 500 ms.
+// WithPoll sets the longest interval between two reads of the process reports during a wait. The
+// default is 500 ms. A wait begins with shorter intervals.
 func WithPoll(d time.Duration) Option { return optionFunc(func(c *config) { c.poll = d }) }
 
-// What a store waits for unless an option says otherwise.
+// Default durations of the waits of a [Store].
 const (
 	DefaultClientTimeout = 3 * time.Second  // see [WithClientTimeout]
 	DefaultQuiet         = 10 * time.Second // see [WithQuiet]
+	DefaultAbortLimit    = 30 * time.Second // see [WithAbortLimit]
+	DefaultTimeout       = 2 * time.Minute  // see [WithTimeout]
 )
 
-// WithClientTimeout sets the longest time that a caller waits for an answer; the
-// default is 3 s. Between the two zero rounds of a close, and after an
-// activation, this long and 1 s more is waited.
+// WithClientTimeout sets the longest time that a caller waits for a response. The default is 3 s.
+// The store waits for this time plus 1 s between the two zero rounds of a close, and after an
+// activation.
 func WithClientTimeout(d time.Duration) Option {
 	return optionFunc(func(c *config) { c.settle = d + time.Second })
 }
 
-// WithSettle sets that wait itself.
+// WithSettle sets the whole wait that [WithClientTimeout] derives from the client timeout.
 func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.settle = d }) }
 
-// WithQuiet sets how long nothing may start on a colour that is out before it is
-// certified; the default is 10 s. Add the poll period of callers without the SDK.
-func WithQuiet(d time.Duration) Option { return optionFunc(func(c *config) { c.quiet = d }) }
+// WithQuiet sets how long no work may start on a colour that is out before the colour is
+// certified. Add the poll interval of callers without the SDK. Without this option, the time is
+// 10 s if there may be callers that do not report; otherwise one new round of reports is enough.
+func WithQuiet(d time.Duration) Option {
+	return optionFunc(func(c *config) { c.quiet, c.quietFixed = d, true })
+}
 
-// WithLinger sets how long a colour without a share keeps consuming, so that
-// messages under way find it; the default is 0.
+// WithLinger sets how long a colour with share 0 continues to consume, so that messages that are
+// still on their way reach it. The default is 0.
 func WithLinger(d time.Duration) Option { return optionFunc(func(c *config) { c.linger = d }) }
 
-// WithAbortLimit sets how long an abort waits for silence; the default is 30 s.
+// WithAbortLimit sets how long an abort waits for the colour to finish its work. The default is
+// 30 s.
 func WithAbortLimit(d time.Duration) Option { return optionFunc(func(c *config) { c.abort = d }) }
 
-// WithTimeout limits each wait; the default is 2 minutes.
+// WithPatience sets how long the store retries a read or a publish when the backend does not
+// respond. The default is 30 s. A cluster that elects a leader, or a client that switches to
+// another server, is available again within seconds. The store does not retry if the backend has
+// never responded to it, or if the backend refuses the request.
+func WithPatience(d time.Duration) Option { return optionFunc(func(c *config) { c.retryFor = d }) }
+
+// WithTimeout limits each wait. The default is 2 minutes.
 func WithTimeout(d time.Duration) Option { return optionFunc(func(c *config) { c.timeout = d }) }
 
-// WithForce lets a wait that has exceeded its limit pass. What was overruled is
-// in the [Passed] event and in the certificate, which then does not say drained.
+// WithForce lets an operation continue after a wait that has exceeded its limit. The [Passed]
+// event and the certificate list the ignored blockers, and the certificate does not say that the
+// colour is drained.
 func WithForce(on bool) Option { return optionFunc(func(c *config) { c.force = on }) }
 
 // WithMixedVersions lets a release finish while the colours of a service report
 // different versions.
-func WithMixedVersions(on bool) Option { return optionFunc(func(c *config) { c.mixed = on }) }
+func WithMixedVersions(on bool) Option {
+	return optionFunc(func(c *config) { c.allowMixedVersions = on })
+}
 
-// WithNeutral lets a release go on although processes of the channel have no
-// colour. They are called where no coloured one is live, and never drained.
-func WithNeutral(on bool) Option { return optionFunc(func(c *config) { c.neutral = on }) }
+// WithNeutral lets a release continue although processes of the channel have no colour. Such
+// processes get calls where no process with a colour is live, and are never drained.
+func WithNeutral(on bool) Option { return optionFunc(func(c *config) { c.allowNeutral = on }) }
 
-// WithReplicas sets how many processes there must be of each colour that is in,
-// by "service" or "service/colour"; the default is 1.
+// WithReplicas sets the least number of processes of each colour that is in, by "service" or
+// "service/colour". The default is 1. For a deployment, the default is the number of processes
+// that the colour had when it was certified.
 func WithReplicas(n map[string]int) Option { return optionFunc(func(c *config) { c.replicas = n }) }
 
-// WithDead declares processes dead by their boot ids: they are not missed.
+// WithDead declares processes dead by their boot ids. Operations do not wait for them.
 func WithDead(boots ...string) Option {
 	return optionFunc(func(c *config) {
 		dead := map[string]bool{}
@@ -133,37 +152,38 @@ func WithDead(boots ...string) Option {
 	})
 }
 
-// WithObserver adds a function that is called with each event, by the goroutine
-// that runs the operation.
+// WithObserver adds a function that receives each event. The goroutine that runs the operation
+// calls it.
 func WithObserver(f func(Event)) Option {
 	return optionFunc(func(c *config) {
 		c.observers = append(slices.Clip(c.observers), f)
 	})
 }
 
-// WithFence makes the store one of a runner of releases: it publishes a channel's
-// document only if the document's fence is not above this one, and leaves this one
-// in it. Without it a store publishes whatever the fence is, and raises it, so that
-// a person who steps in is not overtaken by a runner.
+// WithFence sets the fence of a store that a release runner uses. Such a store publishes a
+// channel's document only if the fence in the document is not higher, and writes its own fence
+// into the document. A store without a fence always publishes and raises the fence, so that a
+// runner cannot overwrite the change of an operator who intervenes.
 func WithFence(fence int64) Option { return optionFunc(func(c *config) { c.fence = fence }) }
 
-// WithDecidedOn names the revision of the channel on which a person has decided what
-// the store is to do: an operation does not begin if there is another one by now. The
-// error wraps sdk.ErrConflict and says who has published.
+// WithDecidedOn sets the revision of the channel on which the operator has based the decision. An
+// operation does not begin if the channel has another revision by then. The error wraps
+// sdk.ErrConflict and names the author of the newer revision.
 func WithDecidedOn(revision int64) Option {
 	return optionFunc(func(c *config) { c.decided = revision })
 }
 
 // New returns a store over a backend.
 func New(backend Backend, opts ...Option) *Store {
-	s := &Store{backend: backend, shared: &shared{rosters: map[string]*roster{}, written: map[string]string{}}, cfg: config{
+	s := &Store{backend: backend, shared: &shared{rosters: map[string]*roster{}, goodbyes: map[string]goodbye{}}, cfg: config{
 		author: DefaultAuthor(), poll: 500 * time.Millisecond, settle: DefaultClientTimeout + time.Second, quiet: DefaultQuiet,
-		abort: 30 * time.Second, timeout: 2 * time.Minute, patience: 30 * time.Second,
+		abort: DefaultAbortLimit, timeout: DefaultTimeout, retryFor: 30 * time.Second,
 	}}
 	return s.With(opts...)
 }
 
-// With returns a store with other options that shares its memory with s.
+// With returns a store with additional options. It shares the state of s, such as the processes
+// that s has seen.
 func (s *Store) With(opts ...Option) *Store {
 	next := &Store{backend: s.backend, cfg: s.cfg, shared: s.shared}
 	for _, o := range opts {
@@ -172,7 +192,7 @@ func (s *Store) With(opts ...Option) *Store {
 	return next
 }
 
-// DefaultAuthor is user@host of this process.
+// DefaultAuthor returns user@host of this process.
 func DefaultAuthor() string {
 	name, host := "unknown", "unknown"
 	if u, err := user.Current(); err == nil {
@@ -190,7 +210,7 @@ func (s *Store) emit(e Event) {
 	}
 }
 
-// need is the least number of processes of a colour of a service.
+// need returns the least number of processes that a colour of a service must have.
 func (s *Store) need(service string, color sdk.Color) int {
 	if n, ok := s.cfg.replicas[service+"/"+color.String()]; ok {
 		return n
@@ -201,10 +221,31 @@ func (s *Store) need(service string, color sdk.Color) int {
 	return 1
 }
 
+// hasReplicas reports whether an operator has set the number of processes of a colour of a
+// service.
+func (s *Store) hasReplicas(service string, color sdk.Color) bool {
+	_, ofColor := s.cfg.replicas[service+"/"+color.String()]
+	_, ofService := s.cfg.replicas[service]
+	return ofColor || ofService
+}
+
+// Doc is the current document of a channel in the backend.
+type Doc struct {
+	*sdk.Channel
+	Text  string // as published
+	Hash  string // hash of Text, as processes report it
+	Index int64  // revision of an index that has the channel's revision; 0: there is none
+}
+
+// followed returns the part of the document that processes report when they follow it.
+func (d Doc) followed() fleet.Document {
+	return fleet.Document{Channel: d.Channel, Hash: d.Hash, Index: d.Index}
+}
+
 // Document returns a channel's document. The error wraps [ErrNotFound] if there
 // is none.
 func (s *Store) Document(ctx context.Context, channel string) (Doc, error) {
-	text, err := s.load(ctx, sdk.ChannelDataID(channel))
+	text, err := s.documents().Load(ctx, sdk.ChannelDataID(channel))
 	if err != nil {
 		return Doc{}, fmt.Errorf("channel %s: %w", channel, err)
 	}
@@ -221,7 +262,7 @@ func (s *Store) Document(ctx context.Context, channel string) (Doc, error) {
 	return Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}, nil
 }
 
-func (s *Store) info(note string) sdk.PublishInfo {
+func (s *Store) publishInfo(note string) sdk.PublishInfo {
 	if s.cfg.note != "" {
 		note += ": " + s.cfg.note
 	}
@@ -230,55 +271,7 @@ func (s *Store) info(note string) sdk.PublishInfo {
 	return sdk.PublishInfo{By: s.cfg.author, At: time.Now().UTC().Truncate(time.Second), Note: note, Nonce: hex.EncodeToString(nonce[:])}
 }
 
-// attempts is how often a document that many write is tried before giving up.
-const attempts = 10
-
-// swap replaces a document that many write by what edit makes of it, again if
-// somebody else was faster. What this store wrote last is taken for the present
-// content at first, which saves a read; nothing but a publish is decided by it.
-func (s *Store) swap(ctx context.Context, dataID string, edit func(text string) (string, error)) error {
-	s.shared.mu.Lock()
-	text := s.shared.written[dataID]
-	s.shared.mu.Unlock()
-	if text != "" {
-		if next, err := edit(text); err == nil && next != text {
-			if err = s.write(ctx, dataID, next, text); !errors.Is(err, sdk.ErrConflict) {
-				return err
-			}
-		}
-	}
-	var err error
-	for i := range attempts {
-		if text, err = s.load(ctx, dataID); err != nil {
-			return fmt.Errorf("%s: %w", dataID, err)
-		}
-		next, err := edit(text)
-		if err != nil || next == text {
-			return err
-		}
-		if err = s.write(ctx, dataID, next, text); err == nil || !errors.Is(err, sdk.ErrConflict) || i == attempts-1 {
-			return err
-		}
-		if waitErr := pause(ctx, sdk.RandomDelay(time.Duration(i+1)*10*time.Millisecond)); waitErr != nil {
-			return errors.Join(err, waitErr)
-		}
-	}
-	return err
-}
-
-// write publishes and keeps what was written.
-func (s *Store) write(ctx context.Context, dataID, content, old string) error {
-	err := s.publish(ctx, dataID, content, old)
-	s.shared.mu.Lock()
-	defer s.shared.mu.Unlock()
-	if err != nil {
-		content = ""
-	}
-	s.shared.written[dataID] = content
-	return err
-}
-
-// pause waits; the error is the context's.
+// pause waits for d, or until the context ends. It returns the cause of the context's end.
 func pause(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return context.Cause(ctx)

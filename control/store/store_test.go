@@ -13,11 +13,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// flaky is a backend whose publishes go wrong in a certain way.
+// flaky is a backend in which publishes fail in a given way.
 type flaky struct {
 	*Memory
-	before func(dataID string) error // an error: the publish does not happen
-	after  func(dataID string) error // an error: it has happened
+	before func(dataID string) error // after an error the publish does not happen
+	after  func(dataID string) error // after an error the publish has happened
 }
 
 func (f *flaky) Publish(ctx context.Context, dataID, content, old string) error {
@@ -33,8 +33,8 @@ func (f *flaky) Publish(ctx context.Context, dataID, content, old string) error 
 	return err
 }
 
-// A publish whose answer is lost, or is called a conflict because the client has
-// repeated it, has happened once.
+// A publish happens once if its response is lost, or if a retry of the client turns the response
+// into a conflict.
 func TestPublishLostAnswers(t *testing.T) {
 	for _, answer := range []error{errors.New("timeout"), fmt.Errorf("md5: %w", sdk.ErrConflict)} {
 		backend := &flaky{Memory: NewMemory(), after: func(string) error { return answer }}
@@ -48,22 +48,24 @@ func TestPublishLostAnswers(t *testing.T) {
 	}
 }
 
-// A publish that failed once without happening is tried again.
+// A publish that fails without an effect is retried.
 func TestPublishTriedTwice(t *testing.T) {
-	failed := map[string]bool{}
-	backend := &flaky{Memory: NewMemory(), before: func(dataID string) error {
-		if !failed[dataID] {
-			failed[dataID] = true
-			return errors.New("timeout")
+	synctest.Test(t, func(t *testing.T) {
+		failed := map[string]bool{}
+		backend := &flaky{Memory: NewMemory(), before: func(dataID string) error {
+			if !failed[dataID] {
+				failed[dataID] = true
+				return errors.New("timeout")
+			}
+			return nil
+		}}
+		if _, err := New(backend).Create(t.Context(), "checkout", []string{"order"}); err != nil {
+			t.Error(err)
 		}
-		return nil
-	}}
-	if _, err := New(backend).Create(t.Context(), "checkout", []string{"order"}); err != nil {
-		t.Error(err)
-	}
+	})
 }
 
-// Everybody writes the index and the history: all of it stays.
+// Concurrent writers of the index and the history do not lose changes.
 func TestIndexIsShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		memory := NewMemory()
@@ -92,33 +94,60 @@ func TestIndexIsShared(t *testing.T) {
 	})
 }
 
+// A full history drops its oldest entries. It has a limit for the number of entries and one for
+// the size.
 func TestHistoryIsBounded(t *testing.T) {
-	memory := NewMemory()
-	s := New(memory, WithAuthor("ann"), WithNote(strings.Repeat("x", 6000)))
-	if _, err := s.Create(t.Context(), "checkout", []string{"order"}); err != nil {
-		t.Fatal(err)
-	}
-	r, err := s.begin(t.Context(), "checkout")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for range MaxHistory + 5 {
-		next, err := Probe(r.doc.Channel)
-		if err := r.publish(t.Context(), next, err, "probe"); err != nil {
-			t.Fatal(err)
-		}
-	}
-	text, _ := memory.Load(t.Context(), HistoryPrefix+"checkout")
-	entries, err := s.History(t.Context(), "checkout")
-	if err != nil || len(text) > sdk.MaxDocument || len(entries) < 10 || len(entries) >= MaxHistory {
-		t.Errorf("got %d entries, %d bytes, %v", len(entries), len(text), err)
-	}
-	if last := entries[len(entries)-1].Revision; last != r.doc.Revision {
-		t.Errorf("got revision %d last, want %d", last, r.doc.Revision)
+	for _, tt := range []struct {
+		name      string
+		note      int // characters
+		low, high int // expected number of entries
+	}{
+		{"short entries", 10, MaxHistory, MaxHistory},
+		{"long entries", 6000, 10, MaxHistory - 1},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			memory := NewMemory()
+			s := New(memory, WithAuthor("ann"), WithNote(strings.Repeat("x", tt.note)))
+			if _, err := s.Create(t.Context(), "checkout", []string{"order"}); err != nil {
+				t.Fatal(err)
+			}
+			r, err := s.beginOperation(t.Context(), "checkout")
+			if err != nil {
+				t.Fatal(err)
+			}
+			h, err := readHistory("checkout", "")
+			if err != nil {
+				t.Fatal(err)
+			}
+			for i := range MaxHistory {
+				h.Entries = append(h.Entries, Entry{Revision: int64(i - MaxHistory), Document: fmt.Sprint(i, r.doc.Text)})
+			}
+			full, err := renderHistory(h)
+			if err != nil {
+				t.Fatal(err)
+			}
+			memory.Put(HistoryPrefix+"checkout", full)
+			for range 3 {
+				next, err := Probe(r.doc.Channel)
+				if err := r.publish(t.Context(), next, err, "probe"); err != nil {
+					t.Fatal(err)
+				}
+			}
+			text, _ := memory.Load(t.Context(), HistoryPrefix+"checkout")
+			entries, err := s.History(t.Context(), "checkout")
+			if err != nil || len(text) > sdk.MaxDocument || len(entries) < tt.low || len(entries) > tt.high {
+				t.Fatalf("got %d entries, %d bytes, %v, want %d to %d entries", len(entries), len(text), err, tt.low, tt.high)
+			}
+			for i, e := range entries[len(entries)-3:] {
+				if want := r.doc.Revision - 2 + int64(i); e.Revision != want {
+					t.Errorf("got revision %d, want %d: the newest stay", e.Revision, want)
+				}
+			}
+		})
 	}
 }
 
-// A channel of a deleted one's name goes on with its revisions.
+// A new channel with the name of a deleted one continues its revisions.
 func TestDeleteAndCreate(t *testing.T) {
 	memory := NewMemory()
 	s := New(memory)
@@ -143,9 +172,9 @@ func TestDeleteAndCreate(t *testing.T) {
 	}
 }
 
-// A channel gets other services between two releases, and keeps its gray rules.
+// An idle channel can get other services, and keeps its gray rules.
 func TestConfigure(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.shop()
 		if _, err := w.store.SetGray(w.ctx, "checkout", Gray{Salt: "a"}); err != nil {
 			t.Fatal(err)
@@ -238,7 +267,8 @@ func TestLint(t *testing.T) {
 	}
 }
 
-// A repair must not take out by surprise what the processes have in.
+// A repair does not take out a colour that is in according to the processes' rules, unless
+// forced.
 func TestRepairKeepsS2(t *testing.T) {
 	memory := NewMemory()
 	s := New(memory)
@@ -247,12 +277,12 @@ func TestRepairKeepsS2(t *testing.T) {
 	now.Revision = 9
 	for _, ch := range []*sdk.Channel{old, now} {
 		text, _ := memory.Load(t.Context(), sdk.ChannelDataID("checkout"))
-		if _, err := s.put(t.Context(), ch, text, "test"); err != nil {
+		if _, err := s.publishChannel(t.Context(), ch, text, "test"); err != nil {
 			t.Fatal(err)
 		}
 	}
 	text, _ := old.Document()
-	memory.Put(sdk.ChannelDataID("checkout"), text) // restored
+	memory.Put(sdk.ChannelDataID("checkout"), text) // as after a restore
 	_, err := s.Repair(t.Context(), "checkout")
 	if e := mustFail[*RuleError](t, err, "has blue out, but revision 9"); e.Rule != S2 {
 		t.Errorf("got rule %s, want S2", e.Rule)

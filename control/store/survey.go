@@ -7,44 +7,47 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Instance is one instance of a service in the registry, as callers may see it.
+// Instance is an instance of a service in the registry, as callers see it.
 type Instance struct {
 	Address string // host:port
 	Color   sdk.Color
 }
 
-// WithRegistry makes releases compare the registry with the reports: a colour does
-// not leave, and is not certified, while instances of it are enabled whose processes
-// do not report. list returns the enabled instances of services, by service.
+// WithRegistry makes releases compare the registry with the process reports. A colour does not
+// leave and is not certified while it has enabled instances without a process that reports. list
+// returns the enabled instances by service.
 //
-// Hosts are counted, not instances: one process may register several, and two
-// processes of a service on one host, of which one does not report, are not told
-// apart.
+// The comparison counts hosts, not instances, because one process may register several instances.
+// If two processes of a service run on one host and only one of them reports, the comparison does
+// not find the other one.
 func WithRegistry(list func(ctx context.Context, services []string) (map[string][]Instance, error)) Option {
 	return optionFunc(func(c *config) { c.registry = list })
 }
 
-// surveyEvery is the least time between two looks at the registry in a wait.
-const surveyEvery = 2 * time.Second
+// registryReadInterval is the interval between two reads of the registry in a wait.
+const registryReadInterval = 2 * time.Second
 
-// survey looks at the registry.
-func (r *run) survey(ctx context.Context) error {
+// readRegistry reads the registry and records the hosts of its instances in the roster.
+func (r *operation) readRegistry(ctx context.Context) error {
 	if r.cfg.registry == nil {
 		return nil
 	}
 	var all map[string][]Instance
-	err := r.patiently(ctx, "the registry", func() (err error) {
+	err := r.documents().Retry(ctx, "the registry", func() (err error) {
 		all, err = r.cfg.registry(ctx, r.doc.Services)
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("channel %s: %w", r.doc.Name, err)
 	}
-	hosts := map[string][]string{}
+	hosts, records := map[string][]string{}, 0
 	for svc, list := range all {
+		records += len(list)
 		for _, i := range list {
 			host, _, err := net.SplitHostPort(i.Address)
 			if err != nil {
@@ -55,54 +58,64 @@ func (r *run) survey(ctx context.Context) error {
 			}
 		}
 	}
-	r.with(func(ro *roster) {
-		clear(ro.registered)
+	r.withRoster(func(ro *roster) {
+		count := map[string]int{}
 		for key, list := range hosts {
-			ro.registered[key] = len(list)
+			count[key] = len(list)
 		}
+		ro.SetInstances(count)
+		ro.records = records
 	})
 	return nil
 }
 
-// allReport waits until the processes of all coloured instances report.
-func (r *run) allReport(ctx context.Context) error {
+// awaitAllReport waits until the processes of all instances with a colour report.
+func (r *operation) awaitAllReport(ctx context.Context) error {
 	if r.cfg.registry == nil {
 		return nil
 	}
-	const what = "everybody in the registry to report"
+	return r.awaitBeforePublish(ctx, "everybody in the registry to report", r.registryBlockers)
+}
+
+// awaitBeforePublish waits for a condition that must be true before the first publish. It reads the
+// process reports and the registry, if there is one.
+func (r *operation) awaitBeforePublish(ctx context.Context, what string, cond func(*roster) []Hold) error {
 	for began, said := time.Now(), ""; ; {
-		if err := r.survey(ctx); err != nil {
+		if err := r.readRegistry(ctx); err != nil {
 			return err
 		}
-		holds, _ := r.look(ctx, r.strangers)
+		holds, _ := r.observe(ctx, cond)
 		if len(holds) == 0 {
 			return nil
 		}
 		if text := holdText(holds); text != said {
-			said = text
+			said, r.progressAt = text, time.Now()
 			r.emit(Waiting{r.doc.Name, r.doc.Revision, what, holds})
 		}
+		r.emitProgress(what, began, r.cfg.timeout, holds)
 		after := time.Since(began)
 		switch {
 		case after < r.cfg.timeout:
 		case r.cfg.force:
-			r.overrode = append(r.overrode, what+": "+list(holds))
+			r.forcedWaits = append(r.forcedWaits, what+": "+summarizeHolds(holds))
 			return nil
 		default:
 			return &WaitError{Channel: r.doc.Name, What: what, Revision: r.doc.Revision, After: after, Holds: holds}
 		}
-		if err := pause(ctx, surveyEvery); err != nil {
+		if err := pause(ctx, registryReadInterval); err != nil {
 			return err
 		}
 	}
 }
 
-// strangers lists instances of a colour that is in whose processes do not report.
-func (r *run) strangers(ro *roster) (holds []Hold) {
+// registryBlockers returns the instances without a process that reports, for the colours that are
+// in. It also returns processes that report but have no instance in the registry.
+func (r *operation) registryBlockers(ro *roster) []Hold {
+	blockers := certificate.WithoutInstances(ro.Roster, r.doc.Channel)
 	for _, c := range sdk.Colors {
-		if serves(r.doc.Channel, c) {
-			holds = append(holds, ro.unreported(r.doc.Channel, c)...)
+		if fleet.Serves(r.doc.Channel, c) {
+			blockers = append(blockers, certificate.WithoutReports(ro.Roster, r.doc.Channel, c)...)
 		}
 	}
-	return sortHolds(holds)
+	return holdsOf(blockers)
 }

@@ -9,15 +9,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Undo makes the document that has the rules of an earlier one again. It is pure.
+// Undo returns the next document with the rules of an earlier one. It is pure.
 //
-// An idle channel gets its services, key, entry rules and whenEmpty back. An active
-// one gets its shares and those rules back, and a stage only where one publish of a
-// release does the same: a colour that is registered begins to consume with its
-// first share, one that consumes becomes full, and one loses its share, groups and
-// jobs at once, as by an abort. It never begins or ends a release, brings a colour in or takes one out:
-// those go by [Store.Activate], [Store.Finish], [Store.Open] and [Store.Close],
-// which wait for what has to be true in between.
+// An idle channel gets back its services, key, gray rules and whenEmpty. An active channel gets
+// back its shares, key, gray rules and whenEmpty. Its stages change only as one publish of a
+// release can change them:
+//
+//   - A registered colour begins to consume with its first share.
+//   - A consuming colour becomes full.
+//   - A colour loses its share, consumer groups and jobs at once, as in an abort.
+//
+// Undo never begins or ends a release, and never brings a colour in or takes one out. Use
+// [Store.Activate], [Store.Finish], [Store.Open] and [Store.Close] for this, because they wait
+// for the necessary conditions between their steps.
 func Undo(cur, to *sdk.Channel) (*sdk.Channel, error) {
 	if cur.Name != to.Name {
 		return nil, refuse(Order, cur, "revision %d is of channel %s", to.Revision, to.Name)
@@ -25,7 +29,7 @@ func Undo(cur, to *sdk.Channel) (*sdk.Channel, error) {
 	if len(to.Services) == 0 {
 		return nil, refuse(Order, cur, "the channel was deleted at revision %d", to.Revision)
 	}
-	next := step(cur)
+	next := nextRevision(cur)
 	next.WhenEmpty = to.WhenEmpty
 	GrayOf(to).into(next)
 	switch {
@@ -35,7 +39,7 @@ func Undo(cur, to *sdk.Channel) (*sdk.Channel, error) {
 		return nil, refuse(Order, cur, "a release ran at revision %d: activate one instead", to.Revision)
 	case !cur.IsActive():
 		next.Services = slices.Clone(to.Services)
-		return valid(next)
+		return validated(next)
 	case cur.Release.ID != to.Release.ID:
 		return nil, refuse(Order, cur, "revision %d is of release %q, this is %q", to.Revision, to.Release.ID, cur.Release.ID)
 	}
@@ -43,10 +47,11 @@ func Undo(cur, to *sdk.Channel) (*sdk.Channel, error) {
 	if err := undoStages(cur, to); err != nil {
 		return nil, err
 	}
-	return valid(next)
+	return validated(next)
 }
 
-// undoStages refuses changes of an active channel that no single publish makes.
+// undoStages returns an error if no single publish of a release makes the change between the
+// stages.
 func undoStages(cur, to *sdk.Channel) error {
 	for _, c := range sdk.Colors {
 		was, is, share := cur.Stage.Of(c), to.Stage.Of(c), to.Share.Of(c)
@@ -56,7 +61,7 @@ func undoStages(cur, to *sdk.Channel) error {
 		case was == sdk.Out && is != sdk.Out:
 			return refuse(S2, cur, "%s was in at revision %d: open it, for callers have to see it first", c, to.Revision)
 		case is == sdk.Registered && was > sdk.Registered:
-			if err := needOtherFull(cur, c); err != nil {
+			if err := checkOtherFull(cur, c); err != nil {
 				return err
 			}
 		case was == sdk.Full && is == sdk.Consuming:
@@ -68,53 +73,53 @@ func undoStages(cur, to *sdk.Channel) error {
 		case was == sdk.Consuming && is == sdk.Full && cur.Share != to.Share:
 			return refuse(Order, cur, "%s had another share and was full at revision %d: set the share, then promote it", c, to.Revision)
 		case cur.Share.Of(c) > 0 && share == 0:
-			if err := needOtherFull(cur, c); err != nil {
+			if err := checkOtherFull(cur, c); err != nil {
 				return err
 			}
 		}
 	}
-	return nil // both cannot move: one is full before and one after
+	return nil // the stages of both colours cannot change at once, because one colour is full in each document
 }
 
-// Undo publishes the rules of an earlier revision again, under a new one; 0 is the
-// last one with other rules. It waits as the operation does that it stands for, and
-// refuses what [Undo] refuses. The error wraps [ErrNotFound] if the history does
-// not have the revision.
+// Undo publishes the rules of an earlier revision again, with a new revision. Revision 0 stands
+// for the last one with different rules. Undo waits like the operation that makes the same
+// change, and refuses the same changes as the function [Undo]. The error wraps [ErrNotFound] if
+// the history does not have the revision.
 func (s *Store) Undo(ctx context.Context, channel string, revision int64) (Doc, error) {
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
 	}
-	next, to, err := s.undone(ctx, r.doc, revision)
+	next, to, err := s.documentForUndo(ctx, r.doc, revision)
 	if err != nil {
 		return r.doc, err
 	}
 	if SameRules(r.doc.Channel, next) {
-		return r.doc, r.settled(ctx)
+		return r.doc, r.awaitConverged(ctx)
 	}
 	if next.IsActive() && !onlyShares(r.doc.Channel, next) {
-		if err := r.settled(ctx); err != nil {
+		if err := r.awaitConverged(ctx); err != nil {
 			return r.doc, err
 		}
 	}
 	if err := r.publish(ctx, next, nil, fmt.Sprintf("undo to revision %d", to)); err != nil {
 		return r.doc, err
 	}
-	return r.doc, r.settled(ctx)
+	return r.doc, r.awaitConverged(ctx)
 }
 
-// Undone returns the document that [Store.Undo] would publish over doc. It writes nothing.
+// Undone returns the document that [Store.Undo] would publish over doc. It publishes nothing.
 func (s *Store) Undone(ctx context.Context, doc Doc, revision int64) (*sdk.Channel, error) {
-	next, _, err := s.undone(ctx, doc, revision)
+	next, _, err := s.documentForUndo(ctx, doc, revision)
 	return next, err
 }
 
-func (s *Store) undone(ctx context.Context, doc Doc, revision int64) (next *sdk.Channel, to int64, err error) {
+func (s *Store) documentForUndo(ctx context.Context, doc Doc, revision int64) (next *sdk.Channel, to int64, err error) {
 	entries, err := s.History(ctx, doc.Name)
 	if err != nil {
 		return nil, 0, err
 	}
-	was, err := earlier(doc, entries, revision)
+	was, err := earlierDocument(doc, entries, revision)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -122,8 +127,9 @@ func (s *Store) undone(ctx context.Context, doc Doc, revision int64) (next *sdk.
 	return next, was.Revision, err
 }
 
-// earlier finds a revision in the history; 0 is the last one with other rules.
-func earlier(doc Doc, entries []Entry, revision int64) (*sdk.Channel, error) {
+// earlierDocument returns a document of the history. Revision 0 stands for the last one with
+// different rules.
+func earlierDocument(doc Doc, entries []Entry, revision int64) (*sdk.Channel, error) {
 	if revision >= doc.Revision {
 		return nil, refuse(Order, doc.Channel, "revision %d is not before the present one, %d", revision, doc.Revision)
 	}
@@ -145,14 +151,14 @@ func earlier(doc Doc, entries []Entry, revision int64) (*sdk.Channel, error) {
 	return nil, fmt.Errorf("channel %s: revision %d is not in the history, which has the last %d: %w", doc.Name, revision, MaxHistory, ErrNotFound)
 }
 
-// SameRules reports whether two documents differ in nothing that processes follow.
+// SameRules reports whether processes would behave the same with both documents.
 func SameRules(a, b *sdk.Channel) bool {
 	return a.State == b.State && a.Share == b.Share && a.Stage == b.Stage && a.WhenEmpty == b.WhenEmpty &&
 		slices.Equal(a.Services, b.Services) && reflect.DeepEqual(GrayOf(a), GrayOf(b))
 }
 
-// onlyShares reports whether nothing has to be waited for before the publish: no
-// stage changes, and no colour gets its first share or loses its last.
+// onlyShares reports whether the change needs no wait before the publish: no stage changes, and
+// no colour gets its first share or loses its last one.
 func onlyShares(a, b *sdk.Channel) bool {
 	for _, c := range sdk.Colors {
 		if a.Stage.Of(c) != b.Stage.Of(c) || (a.Share.Of(c) > 0) != (b.Share.Of(c) > 0) {

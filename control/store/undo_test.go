@@ -7,7 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// everyChannel are all active documents with some shares, and an idle one.
+// everyChannel returns all valid active documents with some shares, and an idle one.
 func everyChannel() []*sdk.Channel {
 	var all []*sdk.Channel
 	for _, split := range []sdk.PerColor[int]{share(0, 1), share(1, 0), share(1, 1), share(1, 9)} {
@@ -24,8 +24,8 @@ func everyChannel() []*sdk.Channel {
 	return append(all, idle)
 }
 
-// Whatever Undo accepts is a publish that the steps of a release make: never a
-// colour that comes in or goes out, a swap, or a share below consuming.
+// Undo accepts only changes that the steps of a release can make too. It never brings a colour in
+// or out, swaps the colours, or sets a share for a colour below consuming.
 func TestUndoIsAStep(t *testing.T) {
 	accepted := 0
 	for _, cur := range everyChannel() {
@@ -41,7 +41,7 @@ func TestUndoIsAStep(t *testing.T) {
 			}
 			accepted++
 			what := cur.Stage.Blue.String() + "/" + cur.Stage.Green.String() + " to " + to.Stage.Blue.String() + "/" + to.Stage.Green.String()
-			if err := Check(cur, next, Proof{}); err != nil { // nothing leaves: no proof is needed
+			if err := Check(cur, next, Proof{}); err != nil { // no colour leaves, so no proof is needed
 				t.Errorf("%s: %v", what, err)
 			}
 			if cur.IsActive() && !stepMakes(cur, next) {
@@ -54,7 +54,7 @@ func TestUndoIsAStep(t *testing.T) {
 	}
 }
 
-// stepMakes reports whether one of the steps makes next of cur.
+// stepMakes reports whether one of the steps changes cur to next.
 func stepMakes(cur, next *sdk.Channel) bool {
 	made := func(ch *sdk.Channel, err error) bool {
 		return err == nil && ch.Share == next.Share && ch.Stage == next.Stage
@@ -66,7 +66,7 @@ func stepMakes(cur, next *sdk.Channel) bool {
 		if made(Promote(cur, c)) || made(HandOver(cur, c)) {
 			return true
 		}
-		for _, take := range []func(*sdk.Channel, sdk.Color) (*sdk.Channel, error){Withhold, Withdraw} { // how much the other has then says nothing
+		for _, take := range []func(*sdk.Channel, sdk.Color) (*sdk.Channel, error){Withhold, Withdraw} { // the share of the other colour may differ
 			if ch, err := take(cur, c); err == nil && ch.Stage == next.Stage && next.Share.Of(c) == 0 {
 				return true
 			}
@@ -114,7 +114,7 @@ func TestUndoRefuses(t *testing.T) {
 }
 
 func TestStoreUndo(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		before, err := w.store.Document(w.ctx, "checkout")
 		if err != nil {

@@ -8,11 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ToZero takes everything from a colour in one publish, as [Withdraw] does, and keeps
-// it there: no document gives the colour a share before [Lift]. It is pure.
+// ToZero returns the document that takes the share, consumer groups and jobs from a colour, as
+// [Withdraw] does, and keeps its share at 0. Documents with another share for the colour are
+// invalid until [Lift]. ToZero is pure.
 func ToZero(cur *sdk.Channel, zero sdk.Zero) (*sdk.Channel, error) {
 	if other := cur.Zero; other != nil && other.Color != zero.Color {
 		return nil, refuse(Order, cur, "%s: both colours cannot be", other)
@@ -22,56 +24,59 @@ func ToZero(cur *sdk.Channel, zero sdk.Zero) (*sdk.Channel, error) {
 		return nil, err
 	}
 	next.Zero = &zero
-	return valid(next)
+	return validated(next)
 }
 
-// Lift lets the colour that is kept at zero have a share again. It gives it none. It
-// is pure.
+// Lift returns the document in which the colour at zero may have a share again. It does not set a
+// share. It is pure.
 func Lift(cur *sdk.Channel) (*sdk.Channel, error) {
 	if cur.Zero == nil {
 		return nil, refuse(Order, cur, "no colour is kept at zero")
 	}
-	next := step(cur)
+	next := nextRevision(cur)
 	next.Zero = nil
-	return valid(next)
+	return validated(next)
 }
 
-// Zero takes everything from a colour at once, waiting for nobody, and keeps it there
-// until a person calls [Store.Lift]. It is for whoever notices a fault, also a
-// program, and may be called again. The error after the publish says who does not
-// follow; the document that is returned then has the colour at zero.
+// Zero takes the share, consumer groups and jobs from a colour at once, without a wait before the
+// publish. The share stays 0 until an operator calls [Store.Lift]. A program that detects a fault
+// may also call Zero. Repeated calls are safe.
+//
+// An error after the publish lists the processes that do not follow. The returned document then
+// has the colour at zero.
 func (s *Store) Zero(ctx context.Context, channel string, color sdk.Color, why string) (Doc, error) {
-	for i := range attempts {
-		r, err := s.begin(ctx, channel)
+	for i := range documents.Attempts {
+		r, err := s.beginOperation(ctx, channel)
 		if err != nil {
 			return Doc{}, err
 		}
 		if z := r.doc.Zero; z != nil && z.Color == color {
-			return r.doc, r.settled(ctx)
+			return r.doc, r.awaitConverged(ctx)
 		}
 		next, err := ToZero(r.doc.Channel, sdk.Zero{Color: color, By: s.cfg.author, At: time.Now().UTC().Truncate(time.Second), Why: why})
 		err = r.publish(ctx, next, err, "zero "+color.String())
 		switch {
 		case err == nil:
-			return r.doc, r.settled(ctx)
-		case !errors.Is(err, sdk.ErrConflict) || i == attempts-1: // somebody else's step came in between
+			return r.doc, r.awaitConverged(ctx)
+		case !errors.Is(err, sdk.ErrConflict) || i == documents.Attempts-1: // another operation has published in between
 			return r.doc, err
 		}
 	}
 	return Doc{}, nil // not reached
 }
 
-// Renewed reports whether the colour that has kept the old code in this release has got
-// new code, too: it was out, and is in again, while the other one has stayed in, and none
-// of the processes is there that were certified then. Nothing is gained by going back to
-// it.
+// Renewed reports whether the stable colour, which keeps the old code during a release, has new
+// code too. If so, a return to the stable colour does not bring back the old code.
+//
+// The result is true if the stable colour was out and is in again while the other colour stayed
+// in, and if none of the processes that were certified then still reports.
 func (s *Store) Renewed(ctx context.Context, channel string) (renewed bool, err error) {
 	entries, err := s.History(ctx, channel)
 	out, stable := false, sdk.Neutral
 	for _, e := range entries {
 		ch, parseErr := e.Channel()
 		if parseErr != nil {
-			continue // one of a newer version
+			continue // a document of a newer version
 		}
 		stable = ch.Gray().Other()
 		switch {
@@ -95,15 +100,15 @@ func (s *Store) Renewed(ctx context.Context, channel string) (renewed bool, err 
 	return !slices.ContainsFunc(reports, func(r sdk.Report) bool { return old[r.Identity.Boot] }), err
 }
 
-// Lifted returns when a colour of the channel was last kept at zero and then let go, as
-// far as the history goes; zero: never.
+// Lifted returns when a colour was last released from zero, as far as the history shows. The zero
+// time means never.
 func (s *Store) Lifted(ctx context.Context, channel string) (at time.Time, err error) {
 	entries, err := s.History(ctx, channel)
 	held := false
 	for _, e := range entries {
 		ch, parseErr := e.Channel()
 		if parseErr != nil {
-			continue // one of a newer version
+			continue // a document of a newer version
 		}
 		if held && ch.Zero == nil {
 			at = e.At
@@ -113,16 +118,16 @@ func (s *Store) Lifted(ctx context.Context, channel string) (at time.Time, err e
 	return at, err
 }
 
-// ErrNotAPerson is returned where only a person who gives a reason may decide.
+// ErrNotAPerson means that only a person who gives a reason may make this decision.
 var ErrNotAPerson = errors.New("a person has to decide this, and say why")
 
-// Lift lets the colour that is kept at zero have a share again. The store's author is
-// who has decided it; a runner of releases cannot.
+// Lift allows the colour at zero to have a share again, and waits until all processes follow. It
+// needs an author and a note (see [WithNote]), and fails for the store of a release runner.
 func (s *Store) Lift(ctx context.Context, channel string) (Doc, error) {
 	if s.cfg.fence > 0 || s.cfg.author == "" || strings.TrimSpace(s.cfg.note) == "" {
 		return Doc{}, fmt.Errorf("lift %s: %w", channel, ErrNotAPerson)
 	}
-	r, err := s.begin(ctx, channel)
+	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
 	}
@@ -130,5 +135,5 @@ func (s *Store) Lift(ctx context.Context, channel string) (Doc, error) {
 	if err := r.publish(ctx, next, err, "lift"); err != nil {
 		return r.doc, err
 	}
-	return r.doc, r.settled(ctx)
+	return r.doc, r.awaitConverged(ctx)
 }

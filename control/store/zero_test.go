@@ -11,10 +11,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// TestZeroIsKept: a colour at zero gets no share from anybody, also by ways around,
-// until a person lifts it.
+// A colour at zero gets no share from any operation until an operator lifts it.
 func TestZeroIsKept(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		must(t)(w.store.Share(w.ctx, "checkout", share(40, 60)))
 		doc, err := w.store.Zero(w.ctx, "checkout", sdk.Blue, "errors")
@@ -45,10 +44,10 @@ func TestZeroIsKept(t *testing.T) {
 	})
 }
 
-// TestZeroAgainstARamp: whoever publishes a step at the same time, zero is there in the
-// end, once.
+// Zero succeeds while another operator publishes steps of a ramp, and several calls publish it
+// once.
 func TestZeroAgainstARamp(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		var all sync.WaitGroup
 		all.Go(func() {
@@ -59,9 +58,9 @@ func TestZeroAgainstARamp(t *testing.T) {
 			}
 			t.Error("the ramp has reached its end")
 		})
-		for range 3 { // alerts come together
+		for range 3 { // as if several alerts arrive together
 			all.Go(func() {
-				<-time.After(3 * time.Second)
+				<-time.After(300 * time.Millisecond)
 				if _, err := w.store.Zero(w.ctx, "checkout", sdk.Blue, "errors"); err != nil {
 					t.Errorf("zero: %v", err)
 				}
@@ -74,7 +73,7 @@ func TestZeroAgainstARamp(t *testing.T) {
 	})
 }
 
-// must returns what fails the test for an error.
+// must returns a function that fails the test if an operation returns an error.
 func must(t *testing.T) func(Doc, error) {
 	return func(_ Doc, err error) {
 		t.Helper()
@@ -84,9 +83,9 @@ func must(t *testing.T) func(Doc, error) {
 	}
 }
 
-// Whether there is old code to go back to, in a release with an abort in it.
+// Renewed reports whether the old code is gone, also in a release with an abort.
 func TestRenewed(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		closes := func(c sdk.Color) func() error {
 			return func() error { _, err := w.store.Close(w.ctx, "checkout", c); return err }
@@ -104,7 +103,7 @@ func TestRenewed(t *testing.T) {
 					w.restart(boot)
 				}
 			}
-			<-time.After(time.Minute) // they have reported
+			<-time.After(time.Minute) // the new processes have reported
 			return nil
 		}
 		for i, step := range []struct {
@@ -112,7 +111,7 @@ func TestRenewed(t *testing.T) {
 			want bool
 		}{
 			{closes(sdk.Blue), false}, {does(w.store.Open, sdk.Blue), false}, {gets(1, 0), false}, {does(w.store.Promote, sdk.Blue), false},
-			{closes(sdk.Green), false}, {does(w.store.Open, sdk.Green), false}, {abort, false}, // nobody had deployed to green
+			{closes(sdk.Green), false}, {does(w.store.Open, sdk.Green), false}, {abort, false}, // green still has the old code
 			{does(w.store.Open, sdk.Blue), false}, {gets(1, 0), false}, {does(w.store.Promote, sdk.Blue), false},
 			{closes(sdk.Green), false}, {restart, false}, {does(w.store.Open, sdk.Green), true}, {gets(1, 1), true},
 		} {

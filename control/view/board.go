@@ -10,41 +10,48 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Board is a channel and its release as they stand.
+// Board is the current state of a channel and its release.
 type Board struct {
 	*store.Status
-	// Release is the channel's last one; nil if there never was one.
+	// Release is the last release of the channel. It is nil if there never was one.
 	Release *run.Record `json:"release,omitempty"`
-	// HoldLeft is how long the step is still kept.
+	// Unattended explains that no process runs the release, and how to continue. It is "" if a
+	// process may be running it.
+	Unattended string `json:"unattended,omitempty"`
+	// HoldLeft is the remaining time for which the release holds the current step.
 	HoldLeft time.Duration `json:"holdLeft,omitempty"`
-	// Measured is how many calls the channel's processes have reported of each
-	// colour since the watch began or the rules changed; nil: nothing yet.
+	// WaitsFor is the condition that the step waits for, if the wait has a known end. WaitLeft is
+	// the minimum time left.
+	WaitsFor string        `json:"waitsFor,omitempty"`
+	WaitLeft time.Duration `json:"waitLeft,omitempty"`
+	// Measured is the number of calls of each colour that the channel's processes have reported
+	// since the Watcher started or the rules changed. It is nil if there are none.
 	Measured *sdk.PerColor[int64] `json:"measured,omitempty"`
 }
 
-// Watcher looks at one channel again and again. It is for one goroutine.
+// Watcher reads the state of one channel repeatedly. It must be used by one goroutine only.
 type Watcher struct {
 	store   *store.Store
 	runner  *run.Runner
 	channel string
 
 	revision int64
-	first    map[string]sdk.PerColor[int64] // starts by boot id when the revision was first seen
+	first    map[string]sdk.PerColor[int64] // starts by boot ID when the revision was first read
 }
 
-// NewWatcher returns a watcher of a channel.
+// NewWatcher returns a watcher for a channel.
 func NewWatcher(s *store.Store, channel string) *Watcher {
 	return &Watcher{store: s, runner: run.NewRunner(s), channel: channel}
 }
 
-// Look returns the channel as it stands now.
+// Look returns the current state of the channel.
 func (w *Watcher) Look(ctx context.Context) (*Board, error) {
 	reports, unreadable := w.store.Agents(ctx)
 	return w.LookWith(ctx, reports, unreadable)
 }
 
-// LookWith is Look for who looks at several channels: it takes the reports of all
-// processes, and why some could not be read.
+// LookWith is like [Watcher.Look], for callers that watch several channels. They pass the reports
+// of all processes, and the error for reports that could not be read.
 func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable error) (*Board, error) {
 	st, err := w.store.StatusWith(ctx, w.channel, reports, unreadable)
 	if err != nil {
@@ -58,6 +65,15 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 		return nil, err
 	default:
 		b.Release = rec
+		if err := w.runner.Attended(ctx, rec); err != nil {
+			b.Unattended = Line(err)
+		}
+		if !rec.State.Over() {
+			if b.WaitsFor, b.WaitLeft, err = w.runner.Waits(ctx, w.channel); err != nil {
+				return nil, err
+			}
+			b.WaitLeft = b.WaitLeft.Round(time.Second)
+		}
 		if rec.State.Status == run.Holding {
 			b.HoldLeft = max(0, time.Until(rec.Since.Add(rec.Step().Hold))).Round(time.Second)
 		}
@@ -66,8 +82,8 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 	return b, nil
 }
 
-// measure counts the calls since the rules changed. Processes report a few times
-// per revision only, so it is what they have told, not what is.
+// measure counts the calls since the last change of the rules. It uses the last report of each
+// process.
 func (w *Watcher) measure(b *Board) {
 	if w.first == nil || w.revision != b.Channel.Revision {
 		w.first, w.revision = map[string]sdk.PerColor[int64]{}, b.Channel.Revision

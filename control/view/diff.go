@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// contextLines is how many lines around a change a diff shows.
+// contextLines is the number of unchanged lines before and after each change.
 const contextLines = 1
 
-// Compare compares two texts line by line: lines that are gone with -, new ones with
-// +, and a few around them. It is empty if the texts are equal.
+// Compare returns the difference between two texts line by line: removed lines with -, added lines
+// with +, and one unchanged line before and after each change. It returns "" if the texts are
+// equal.
 func Compare(before, after string) string {
 	a, b := lines(before), lines(after)
 	marked := mark(a, b)
@@ -45,9 +46,9 @@ func lines(text string) []string {
 	return strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 }
 
-// mark marks the lines of both by their longest common row.
+// mark prefixes each line with its kind. It keeps the longest common subsequence of lines.
 func mark(a, b []string) []string {
-	common := make([][]int, len(a)+1) // of a[i:] and b[j:]
+	common := make([][]int, len(a)+1) // length of the longest common subsequence of a[i:] and b[j:]
 	for i := range common {
 		common[i] = make([]int, len(b)+1)
 	}

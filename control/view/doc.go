@@ -1,7 +1,7 @@
-// Package view has what a person is shown of channels, releases, decisions and jobs:
-// values that the command prints and the panel draws, so that both say the same.
+// Package view prepares channels, releases, routing decisions and jobs for display. The command
+// and the panel use the same values, so both show the same state.
 //
-// [Watcher] looks at a channel again and again; [Explainer] says where a call goes by
-// the functions that processes use; [Compare] shows what a document has changed.
-// Looking at a channel costs one look at the reports of all processes.
+// A [Watcher] reads the current state of a channel, and an [Explainer] explains the routing of a
+// call with the functions that processes use. [Compare] returns the difference between two
+// documents. Each read of a channel's state also reads the reports of all processes once.
 package view

@@ -1,38 +1,41 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// ErrCarried is wrapped by the error for a text that no request carries.
+// ErrCarried is wrapped by the error for an invalid [Question.Text].
 var ErrCarried = errors.New("what the request carries")
 
-// Question is what an [Explainer] is asked: about a call to each service of Channel,
-// or to one service.
+// Question selects the calls that an [Explainer] explains: the call to one service, or a call to
+// each service of Channel.
 type Question struct {
 	Channel string
 	From    string   // the caller: service, service/colour or boot id; "": a new request from outside
-	To      string   // the service that is called; "": each of Channel
-	Text    string   // what the request carries, such as #4711~checkout:b:17
-	Seed    sdk.Seed // of a request that carries none
-	Lane    string   // that the request is in; "": see where it enters
-	// Request has the attributes and the time of a request that carries nothing.
+	To      string   // the called service; "": each service of Channel
+	Text    string   // the routing data that the request carries, such as #4711~checkout:b:17
+	Seed    sdk.Seed // seed of a request that carries none
+	Lane    string   // lane of the request; "": determined by the rules for entering lanes
+	// Request has the attributes and the time of a request that carries no routing data.
 	Request sdk.Request
 }
 
-// Explainer says where calls go.
+// Explainer explains the routing of calls.
 type Explainer struct {
 	Store *store.Store
-	// Instances returns what callers may see of a service.
+	// Instances returns the instances of a service that callers may see.
 	Instances func(ctx context.Context, service string) ([]Instance, error)
-	// Parse reads what a request carries.
+	// Parse reads the routing data that a request carries.
 	Parse func(text string) (seed sdk.Seed, hasSeed bool, carried []sdk.Decision, err error)
 }
 
@@ -40,23 +43,23 @@ type Explainer struct {
 type Explanation struct {
 	Caller    Caller         `json:"caller"`
 	Carried   []Decision     `json:"carried"`          // input 1
-	CarriedBy string         `json:"carriedBy"`        // where they come from
+	CarriedBy string         `json:"carriedBy"`        // source of Carried
 	Service   string         `json:"service"`          // input 2
 	Instances []Instance     `json:"instances"`        // input 3
 	Active    []*sdk.Channel `json:"active"`           // input 4
 	Behind    []string       `json:"behind,omitempty"` // channels that the caller has at an older revision
 	Decision  Decision       `json:"decision"`
-	Lane      *Lane          `json:"lane,omitempty"` // nil: the request is in none
-	// Entry are the entry rules of the service's channel with what they see, if the
-	// request is decided here.
+	Lane      *Lane          `json:"lane,omitempty"` // nil: the request is in no lane
+	// Entry contains the entry rules of the service's channel with the values that they see. It is
+	// set only if the request is decided here.
 	Entry []sdk.EntryView `json:"entry,omitempty"`
 }
 
-// Lane says what a request's lane has to do with a call.
+// Lane describes the effect of a request's lane on a call.
 type Lane struct {
 	Name    string `json:"name"`
-	Serving string `json:"serving"`         // the lane whose instances the call goes to; "": the baseline's, by the decision
-	Empty   bool   `json:"empty,omitempty"` // a lane names the service, and has no instance
+	Serving string `json:"serving"`         // the lane that serves the call; "": the baseline
+	Empty   bool   `json:"empty,omitempty"` // a lane contains the service, but has no instance of it
 }
 
 // Decision is an [sdk.Decision] for JSON.
@@ -71,12 +74,12 @@ type Decision struct {
 	Ignored sdk.Ignored `json:"ignored,omitempty"`
 }
 
-// Caller is who makes the call.
+// Caller is the process that makes the call.
 type Caller struct {
 	Service   string    `json:"service,omitempty"`
 	Color     sdk.Color `json:"color,omitempty"`
 	Lane      string    `json:"lane,omitempty"`
-	Process   string    `json:"process,omitempty"` // "" if it is not a live one
+	Process   string    `json:"process,omitempty"` // "" if it is not a live process
 	Converged bool      `json:"converged"`
 }
 
@@ -88,11 +91,12 @@ type Instance struct {
 	Version   string    `json:"version,omitempty"`
 	Weight    float64   `json:"weight"`
 	Record    string    `json:"record"`    // the name that it is registered under
-	Announced bool      `json:"announced"` // it names its service itself
+	Announced bool      `json:"announced"` // the instance itself names its service
 }
 
-// Explain decides the calls by the functions that processes use, at the rules that the
-// caller has.
+// Explain decides the calls with the functions that processes use. The result depends on the rules
+// that the caller has. Explain therefore takes the caller's rules, and whether it has converged,
+// from the report of a live process.
 func (x *Explainer) Explain(ctx context.Context, q Question) ([]Explanation, error) {
 	s := x.Store
 	rules, err := s.Rules(ctx)
@@ -133,7 +137,7 @@ func (x *Explainer) Explain(ctx context.Context, q Question) ([]Explanation, err
 	return all, nil
 }
 
-// findCaller finds the live process that --from names.
+// findCaller returns the live process that from names. It returns an error if there is none.
 func findCaller(ctx context.Context, s *store.Store, from string) (Caller, *sdk.Report, error) {
 	if from == "" {
 		return Caller{}, nil, nil
@@ -142,39 +146,66 @@ func findCaller(ctx context.Context, s *store.Store, from string) (Caller, *sdk.
 	if err != nil && len(reports) == 0 {
 		return Caller{}, nil, err
 	}
+	service, color, _ := strings.Cut(from, "/")
+	var known []string
 	for i := range reports {
 		id := reports[i].Identity
-		if from == id.Boot || from == id.Service || from == id.Service+"/"+id.Color.String() {
+		known = append(known, id.Service, id.Service+"/"+id.Color.String())
+		if from == id.Boot || from == id.Service || strings.TrimSpace(service) == id.Service && strings.EqualFold(strings.TrimSpace(color), id.Color.String()) {
 			return Caller{Service: id.Service, Color: id.Color, Lane: id.Lane, Process: fmt.Sprintf("%s:%d [%s]", id.Host, id.PID, id.Boot)}, &reports[i], nil
 		}
 	}
-	return Caller{}, nil, fmt.Errorf("no process of %q reports", from)
+	return Caller{}, nil, fmt.Errorf("no process of %q reports%s", from, value.Meant(from, known...))
 }
 
-// rulesOf are the rules at the revisions that the caller reports.
+// rulesOf returns the rules at the revisions that the caller reports. It also returns a text for
+// each channel that the caller has at another revision than the published one. If the caller's
+// revision is unknown or no longer in the history, rulesOf uses the published rules, and the text
+// says so.
 func rulesOf(ctx context.Context, s *store.Store, rules *sdk.Rules, report *sdk.Report) (*sdk.Rules, []string, error) {
 	var channels []*sdk.Channel
 	var old []string
 	for _, ch := range rules.Channels() {
 		has, named := report.Of(ch.Name)
-		if named && has.Revision != ch.Revision {
-			entries, err := s.History(ctx, ch.Name)
-			if err != nil {
-				return nil, nil, err
-			}
-			old = append(old, fmt.Sprintf("%s (has revision %d, published is %d)", ch.Name, has.Revision, ch.Revision))
-			for _, e := range entries {
-				if was, err := e.Channel(); err == nil && e.Revision == has.Revision {
-					ch = was
-				}
-			}
+		isOmitted := !named && !ch.IsActive() // reports may omit idle channels
+		if isOmitted || has.Revision == ch.Revision {
+			channels = append(channels, ch)
+			continue
 		}
-		channels = append(channels, ch)
+		entries, err := s.History(ctx, ch.Name)
+		if err != nil {
+			return nil, nil, err
+		}
+		was := channelAt(entries, has.Revision)
+		old = append(old, behindText(ch, has.Revision, was != nil))
+		channels = append(channels, cmp.Or(was, ch))
 	}
 	return sdk.NewRules(report.Origin, rules.Index(), channels), old, nil
 }
 
-// withLists adds the lists that the rules name, as far as they can be read.
+// channelAt returns the channel at a revision; nil if the history does not contain it.
+func channelAt(entries []store.Entry, revision int64) *sdk.Channel {
+	for _, e := range entries {
+		if ch, err := e.Channel(); err == nil && e.Revision == revision {
+			return ch
+		}
+	}
+	return nil
+}
+
+// behindText describes a caller that has a channel at another revision than the published one. The
+// revision is 0 if the caller does not report it.
+func behindText(ch *sdk.Channel, revision int64, isKept bool) string {
+	switch {
+	case revision == 0:
+		return fmt.Sprintf("%s (reports no revision; explained with the published revision %d)", ch.Name, ch.Revision)
+	case !isKept:
+		return fmt.Sprintf("%s (has revision %d, which is no longer in the history; explained with the published revision %d)", ch.Name, revision, ch.Revision)
+	}
+	return fmt.Sprintf("%s (has revision %d, published is %d)", ch.Name, revision, ch.Revision)
+}
+
+// withLists adds the lists that the rules name. It skips lists that cannot be read.
 func withLists(ctx context.Context, s *store.Store, rules *sdk.Rules) *sdk.Rules {
 	var lists []*condition.List
 	var names []string
@@ -238,7 +269,8 @@ func (x *Explainer) decide(e *Explanation, rules *sdk.Rules, report *sdk.Report,
 	return nil
 }
 
-// laneOf says whose instances serve the request's lane.
+// laneOf returns the lane of the request and the lane that serves the call. It returns nil if the
+// request is in no lane.
 func laneOf(e *Explanation, rules *sdk.Rules, q Question) *Lane {
 	request := q.Request
 	request.Lane = q.Lane

@@ -6,16 +6,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 )
 
-// Audited is one document of a channel's history with the one before it.
+// Audited is a document from a channel's history, together with the previous one.
 type Audited struct {
 	store.Entry
-	Before string `json:"before,omitempty"` // "" for the oldest that is kept
+	Before string `json:"before,omitempty"` // "" for the oldest document that is kept
 }
 
-// Changes is what the document has changed, line by line.
+// Changes returns the changes from the previous document, line by line.
 func (a Audited) Changes() string { return Compare(a.Before, a.Document) }
 
-// History returns the channel's last documents, oldest first.
+// History returns the documents that are kept of the channel, oldest first.
 func History(ctx context.Context, s *store.Store, channel string) ([]Audited, error) {
 	entries, err := s.History(ctx, channel)
 	if err != nil {

@@ -6,31 +6,32 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Job is a job with its processes and items.
+// Job is a timed job with its processes and shards.
 type Job struct {
 	Service  string     `json:"service"`
 	Job      string     `json:"job"`
 	Schedule string     `json:"schedule,omitempty"`
-	Revision int64      `json:"revision"`         // of what the processes agree on; 0: they have not yet
-	Hold     *JobNote   `json:"hold,omitempty"`   // nothing starts while it is there
-	Manual   *JobNote   `json:"manual,omitempty"` // the newest run that a person asked for
-	InLane   *JobInLane `json:"inLane,omitempty"` // the newest one in a lane
-	// Nobody says why no process can start an item now, a hold first; none if one can.
+	Revision int64      `json:"revision"`         // of the agreement between the processes; 0: none yet
+	Hold     *JobNote   `json:"hold,omitempty"`   // no run starts while it is set
+	Manual   *JobNote   `json:"manual,omitempty"` // the newest run that an operator requested
+	InLane   *JobInLane `json:"inLane,omitempty"` // the newest run that an operator requested in a lane
+	// The reasons why no process can start a shard now, with a hold first. The list is empty if a
+	// process can start one.
 	Nobody  []string    `json:"nobody,omitempty"`
 	Colors  []JobColor  `json:"colors"`
 	Members []JobMember `json:"members"`
 	Items   []JobItem   `json:"items"`
-	Error   string      `json:"error,omitempty"` // why the job cannot be read, in a list
+	Error   string      `json:"error,omitempty"` // in a list of jobs: why this one cannot be read
 }
 
-// JobNote says who asked for something, and why.
+// JobNote is a request of an operator, with its author and reason.
 type JobNote struct {
 	At     time.Time `json:"at"`
 	By     string    `json:"by"`
 	Reason string    `json:"reason,omitempty"`
 }
 
-// String is one line without the time.
+// String returns the author and the reason in one line, without the time.
 func (n JobNote) String() string {
 	if n.Reason == "" {
 		return "by " + n.By
@@ -38,15 +39,15 @@ func (n JobNote) String() string {
 	return "by " + n.By + ": " + n.Reason
 }
 
-// JobInLane is a run that a person asked for in a lane.
+// JobInLane is a run that an operator requested in a lane.
 type JobInLane struct {
 	JobNote
 	Lane    string `json:"lane"`
-	Serving string `json:"serving,omitempty"` // the lane whose processes have the items; "": the baseline's
-	Nobody  string `json:"nobody,omitempty"`  // why nobody has them
+	Serving string `json:"serving,omitempty"` // the lane that runs the shards; "": the baseline
+	Nobody  string `json:"nobody,omitempty"`  // why no process runs the shards
 }
 
-// Who says who runs it.
+// Who returns a text that says which processes run the shards.
 func (r *JobInLane) Who() string {
 	switch {
 	case r.Nobody != "":
@@ -57,38 +58,38 @@ func (r *JobInLane) Who() string {
 	return "served by the baseline"
 }
 
-// JobColor is what the rules say of a colour's processes.
+// JobColor describes the effect of the rules on the processes of a colour.
 type JobColor struct {
 	Color     sdk.Color `json:"color"`
 	Stage     sdk.Stage `json:"stage"`
 	Processes int       `json:"processes"`
-	Runs      bool      `json:"runs"` // its processes may start items
-	Rule      string    `json:"rule"` // that says so
+	Runs      bool      `json:"runs"` // its processes may start shards
+	Rule      string    `json:"rule"` // the rule that decides this
 }
 
 // JobMember is a process that has the job.
 type JobMember struct {
 	ID         string    `json:"id"`
 	Color      sdk.Color `json:"color"`
-	Lane       string    `json:"lane,omitempty"` // that it is in: it runs what is asked for there
+	Lane       string    `json:"lane,omitempty"` // lane of the process; it runs the shards requested there
 	Host       string    `json:"host"`
 	Version    string    `json:"version,omitempty"`
 	Definition string    `json:"definition"`
-	Same       bool      `json:"same"` // its definition is the one that holds
-	Runs       bool      `json:"runs"` // it may start items
+	Same       bool      `json:"same"` // its definition is the one in force
+	Runs       bool      `json:"runs"` // it may start shards
 }
 
-// JobItem is an item with its newest run.
+// JobItem is a shard with its newest run.
 type JobItem struct {
 	Item  int       `json:"item"`
-	Next  string    `json:"next,omitempty"` // who runs it at the next fire, by the id of a member
+	Next  string    `json:"next,omitempty"` // ID of the member that runs it at the next trigger time
 	Fire  time.Time `json:"fire,omitzero"`
 	State string    `json:"state"`
-	// Lane is where the newest run was asked for, "" if nowhere; InLane is as Fire, of
-	// runs in lanes.
+	// Lane is the lane in which the newest run was requested, or "". InLane is the trigger time of
+	// the newest run in a lane, like Fire for other runs.
 	Lane   string    `json:"lane,omitempty"`
 	InLane time.Time `json:"inLane,omitzero"`
-	By     string    `json:"by,omitempty"` // the process that runs it or ran it last, by its id
+	By     string    `json:"by,omitempty"` // ID of the process that runs it or ran it last
 	Host   string    `json:"host,omitempty"`
 	Token  int64     `json:"token,omitempty"`
 	Note   string    `json:"note,omitempty"`
@@ -98,11 +99,11 @@ type JobItem struct {
 const (
 	ItemRunning    = "running"
 	ItemIdle       = "idle"
-	ItemNever      = "never" // ran
+	ItemNever      = "never" // has never run
 	ItemUnreadable = "unreadable"
 )
 
-// LastFire is when the newest run of an item was due; zero if none has run.
+// LastFire returns the trigger time of the newest run of all shards. It is zero if none has run.
 func (j *Job) LastFire() (last time.Time) {
 	for _, it := range j.Items {
 		if it.Fire.After(last) {

@@ -12,13 +12,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Percent is a colour's share of new requests.
+// Percent returns a colour's share of new requests as a percentage.
 func Percent(share sdk.PerColor[int], color sdk.Color) string {
 	p := 100 * float64(share.Of(color)) / float64(share.Blue+share.Green)
 	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%.2f", p), "0"), ".") + "%"
 }
 
-// Versions are those of a colour's processes, with how many there are of each.
+// Versions returns the versions of a colour's processes, with the number of processes of each
+// version.
 func Versions(all []store.Process, color sdk.Color) string {
 	count := map[string]int{}
 	for _, p := range all {
@@ -33,10 +34,10 @@ func Versions(all []store.Process, color sdk.Color) string {
 	return strings.Join(parts, ", ")
 }
 
-// Line is an error in one line.
+// Line returns the text of an error in one line.
 func Line(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
-// Count is a number of processes.
+// Count returns a number of processes as text.
 func Count(n int) string {
 	if n == 1 {
 		return "1 process"
@@ -44,5 +45,5 @@ func Count(n int) string {
 	return fmt.Sprintf("%d processes", n)
 }
 
-// Stamp is a time, to the second.
+// Stamp returns a time in UTC as text, to the second.
 func Stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }

@@ -16,21 +16,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// question is a page that asks before something is done. It carries the revision that
-// was decided on.
+// question is a confirmation page. It carries the revision on which the user decided.
 type question struct {
 	Channel string
-	Name    string // what is to be done
+	Name    string // the action
 	Effect  string
 	Warning string
 	At      int64
-	Type    string // what has to be typed; "": nothing
-	Wrong   bool   // something else was typed
-	Needs   bool   // a reason
+	Type    string // the text to type; "": none
+	Wrong   bool   // the typed text differs
+	Needs   bool   // a reason is required
 	Why     string
 	Lines   []diffLine
 	LinesOf string
 	Danger  bool
+	Late    bool // the action also works if the release has continued since
 }
 
 func (p *Panel) ask(w http.ResponseWriter, r *http.Request, q question) {
@@ -42,10 +42,11 @@ func (p *Panel) ask(w http.ResponseWriter, r *http.Request, q question) {
 	p.show(w, r, status, "page-question", q, page{Title: v.say("confirm.title", q.Name, q.Channel), Here: pageChannels, Channel: q.Channel})
 }
 
-// typed are the inputs that have to be confirmed by the channel's name.
-var typed = []run.Input{run.Abort, run.GiveUp}
+// typed lists the inputs that the user confirms by typing the channel's name. An abort is not one
+// of them: it must be quick, and a retry continues the release.
+var typed = []run.Input{run.GiveUp}
 
-// askSay asks whether a release is to be given an input.
+// askSay shows the confirmation page for an input to a release.
 func (p *Panel) askSay(w http.ResponseWriter, r *http.Request) {
 	if q, ok := p.questionOf(w, r); ok {
 		p.ask(w, r, q)
@@ -64,17 +65,17 @@ func (p *Panel) questionOf(w http.ResponseWriter, r *http.Request) (q question, 
 		p.fail(w, r, http.StatusConflict, "error.illegal")
 		return q, false
 	}
-	q = question{Channel: channel, Name: v.say("say." + string(in)), Effect: v.effect(rec, in), At: rec.Revision, Danger: slices.Contains(typed, in)}
+	q = question{Channel: channel, Name: v.say("say." + string(in)), Effect: v.effect(rec, in), At: rec.Revision, Danger: in == run.Abort || in == run.GiveUp, Late: in == run.Abort}
 	if at, err := strconv.ParseInt(r.FormValue("at"), 10, 64); err == nil {
-		q.At = at // what the reader saw, which may be older
+		q.At = at // the revision on the user's page, which may be older
 	}
-	if q.Danger {
+	if slices.Contains(typed, in) {
 		q.Type = channel
 	}
 	return q, true
 }
 
-// effect says what an input will do.
+// effect describes the effect of an input.
 func (v *views) effect(rec *run.Record, in run.Input) string {
 	first := v.color(rec.First())
 	switch in {
@@ -97,12 +98,18 @@ func (v *views) effect(rec *run.Record, in run.Input) string {
 	return v.say("effect." + string(in))
 }
 
-// decided reads the revision that a form was decided on.
+// decided returns the revision on which the user of a form decided. It counts the form against the
+// limit of actions.
 func (p *Panel) decided(w http.ResponseWriter, r *http.Request) (at int64, ok bool) {
 	if !p.limits.actions.allow(userOf(r).name) {
 		p.tooMany(w, r)
 		return 0, false
 	}
+	return p.decidedOn(w, r)
+}
+
+// decidedOn is like decided, for forms that are already counted.
+func (p *Panel) decidedOn(w http.ResponseWriter, r *http.Request) (at int64, ok bool) {
 	at, err := strconv.ParseInt(r.PostFormValue("at"), 10, 64)
 	if err != nil || at <= 0 {
 		p.fail(w, r, http.StatusBadRequest, "error.moved")
@@ -111,7 +118,7 @@ func (p *Panel) decided(w http.ResponseWriter, r *http.Request) (at int64, ok bo
 	return at, true
 }
 
-// say gives a release what a person says.
+// say passes a user's input to the release.
 func (p *Panel) say(w http.ResponseWriter, r *http.Request) {
 	at, ok := p.decided(w, r)
 	if !ok {
@@ -126,17 +133,33 @@ func (p *Panel) say(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	u := userOf(r)
-	_, err := run.NewRunner(p.as(u), run.WithAuthor(u.name), run.WithDecidedOn(at)).Say(r.Context(), channel, in, why)
+	var err error
+	if in == run.Abort {
+		err = p.abort(r.Context(), u, channel, at, why)
+	} else {
+		_, err = run.NewRunner(p.as(u), run.WithAuthor(u.name), run.WithDecidedOn(at)).Say(r.Context(), channel, in, why)
+	}
 	p.audit(r, string(in), slog.String("channel", channel), slog.Int64("at", at), slog.String("why", why), slog.Any("error", err))
 	p.acted(w, r, channel, err)
 }
 
-// as is the store for what a person does.
+// abort aborts the channel's release, whether or not a process runs it. It returns after the first
+// publish, which shifts all requests away from the new code. The remaining steps run in the
+// background.
+func (p *Panel) abort(ctx context.Context, u user, channel string, at int64, why string) error {
+	op := &operation{Channel: channel, By: u.name, Abort: true}
+	return p.begin(ctx, op, p.as(u), func(ctx context.Context, s *store.Store) error {
+		_, err := run.NewRunner(s, run.WithAuthor(u.name), run.WithDecidedOn(at)).Abort(ctx, channel, why)
+		return err
+	})
+}
+
+// as returns a store that publishes in the user's name.
 func (p *Panel) as(u user, opts ...store.Option) *store.Store {
 	return p.store.With(append([]store.Option{store.WithAuthor(u.name)}, opts...)...)
 }
 
-// acted shows the channel as it is after an action, or why nothing was done.
+// acted redirects to the channel's page after an action, or shows why it was refused.
 func (p *Panel) acted(w http.ResponseWriter, r *http.Request, channel string, err error) {
 	if err != nil {
 		p.refuse(w, r, err)
@@ -148,7 +171,8 @@ func (p *Panel) acted(w http.ResponseWriter, r *http.Request, channel string, er
 	http.Redirect(w, r, channelPath(channel), http.StatusSeeOther)
 }
 
-// refuse says why an action was not done, and what has changed meanwhile.
+// refuse writes the error page of a refused action. If the channel has changed since the user's
+// page was rendered, the page lists the changes.
 func (p *Panel) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	f := failure{Text: "error.failed", Detail: view.Line(err), Back: channelPath(r.PathValue("channel"))}
 	status := http.StatusConflict
@@ -162,8 +186,12 @@ func (p *Panel) refuse(w http.ResponseWriter, r *http.Request, err error) {
 		}
 	case errors.Is(err, sdk.ErrConflict):
 		f.Text = "error.conflict"
-	case errors.Is(err, run.ErrIllegal), errors.Is(err, run.ErrNoRelease), errors.Is(err, run.ErrNoReason), forbidden:
+	case errors.Is(err, errCommands):
+		f.Text, f.Detail, status = "begin.barred", "", http.StatusForbidden
+	case errors.Is(err, run.ErrIllegal), errors.Is(err, run.ErrRuns), errors.Is(err, store.ErrNotAPerson), errors.Is(err, run.ErrNoRelease), errors.Is(err, run.ErrNoReason), forbidden:
 		f.Text = "error.illegal"
+	case errors.Is(err, errInput):
+		status = http.StatusBadRequest
 	case errors.Is(err, errBusy):
 		f.Text = "error.busy"
 	case errors.Is(err, store.ErrNotFound):
@@ -206,7 +234,7 @@ func (p *Panel) askUndo(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// undoQuestion shows what an undo would publish.
+// undoQuestion shows the document that an undo would publish.
 func (p *Panel) undoQuestion(w http.ResponseWriter, r *http.Request) (q question, ok bool) {
 	channel := r.PathValue("channel")
 	doc, err := p.store.Document(r.Context(), channel)
@@ -224,7 +252,7 @@ func (p *Panel) undoQuestion(w http.ResponseWriter, r *http.Request) (q question
 		Channel: channel, Name: v.say("history.undo"), Effect: v.say("undo.effect", revision), At: doc.Revision, Type: channel, Danger: true,
 		LinesOf: v.say("undo.diff", revision),
 	}
-	next.Publish = doc.Publish // that it is another one goes without saying
+	next.Publish = doc.Publish // the comparison leaves out author and time
 	if text, err := next.Document(); err == nil {
 		q.Lines = diffLines(view.Compare(doc.Text, text))
 	}
@@ -234,8 +262,8 @@ func (p *Panel) undoQuestion(w http.ResponseWriter, r *http.Request) (q question
 	return q, true
 }
 
-// undo publishes earlier rules again. Whether everybody follows is waited for in the
-// background; the page of the channel tells.
+// undo publishes the rules of an earlier revision again. The wait for all processes runs in
+// the background; the channel's page shows its progress.
 func (p *Panel) undo(w http.ResponseWriter, r *http.Request) {
 	at, ok := p.decided(w, r)
 	if !ok {

@@ -16,13 +16,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// alertsPath is where Alertmanager sends alerts.
+// alertsPath is the path that accepts alerts of Alertmanager.
 const alertsPath = "/alerts"
 
-// maxAlerts is how long a message with alerts may be, in bytes.
+// maxAlerts is the largest accepted message, in bytes.
 const maxAlerts = 1 << 20
 
-// alert is one of those in a message of Alertmanager's.
+// alert is one alert of an Alertmanager message.
 type alert struct {
 	Status      string            `json:"status"`
 	Labels      map[string]string `json:"labels"`
@@ -30,9 +30,13 @@ type alert struct {
 	StartsAt    time.Time         `json:"startsAt"`
 }
 
+// id identifies an alert by its labels. fmt prints maps in the order of their keys, so equal
+// labels have equal texts.
+func (a *alert) id() string { return fmt.Sprint(a.Labels) }
+
 const firing = "firing"
 
-// why is what the channel's document says of it.
+// why returns the reason that is published in the channel's document.
 func (a *alert) why() string {
 	const most = 200
 	text := "alert " + a.Labels["alertname"]
@@ -45,23 +49,24 @@ func (a *alert) why() string {
 	return text
 }
 
-// What can become of an alert.
+// Results of an alert.
 const (
 	zeroed   = "zeroed"
-	nothing  = "nothing" // to do
+	nothing  = "nothing" // there is nothing to do
 	refused  = "refused"
 	tryAgain = "try again"
 )
 
-// outcome is what an alert has done to the channel that it names.
+// outcome is the effect of an alert on its channel.
 type outcome struct {
 	Channel string `json:"channel"`
 	Result  string `json:"result"`
 	Detail  string `json:"detail,omitempty"`
 }
 
-// alerts takes everything from the new code of the channels that alerts name. A status of
-// 5xx makes Alertmanager send them again, others do not.
+// alerts shifts all traffic away from the new code of each channel that a firing alert names.
+// Alertmanager sends a message again at once after a status of 5xx, after its group_interval after
+// 4xx, and after its repeat_interval after 200.
 func (p *Panel) alerts(w http.ResponseWriter, r *http.Request) {
 	u := userOf(r)
 	if !p.limits.alerts.allow(u.name) {
@@ -77,6 +82,7 @@ func (p *Panel) alerts(w http.ResponseWriter, r *http.Request) {
 	out, status := []outcome{}, http.StatusOK
 	for i := range all {
 		a := &all[i]
+		p.firing.note(u, a, time.Now())
 		channel := a.Labels["channel"]
 		if a.Status != firing || slices.ContainsFunc(out, func(o outcome) bool { return o.Channel == channel && o.Result == zeroed }) {
 			continue
@@ -96,10 +102,10 @@ func (p *Panel) alerts(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(out) // the reader may be gone
+	_ = json.NewEncoder(w).Encode(out) // the client may have disconnected
 }
 
-// readAlerts reads a message of Alertmanager's, or a form with channel, color and why.
+// readAlerts reads an Alertmanager message, or a form with channel, color and why.
 func readAlerts(r *http.Request) ([]alert, error) {
 	if kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); kind != "application/json" {
 		if err := r.ParseForm(); err != nil {
@@ -122,8 +128,9 @@ func readAlerts(r *http.Request) ([]alert, error) {
 	return message.Alerts, nil
 }
 
-// alarm takes everything from the colour with the new code, and keeps it there. It does not
-// wait until processes follow: Alertmanager would send the alert again meanwhile.
+// alarm sets the share of the colour with the new code to zero and keeps it there. It does not
+// wait until the processes follow, because Alertmanager would send the alert again in the
+// meantime.
 func (p *Panel) alarm(ctx context.Context, u user, a *alert) outcome {
 	channel := a.Labels["channel"]
 	doc, err := p.store.Document(ctx, channel)

@@ -13,10 +13,11 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// sent is a message as Alertmanager 0.27 writes it, shortened.
+// sent returns a message in the format of Alertmanager 0.27, shortened.
 func sent(status, labels string, starts time.Time) string {
 	return fmt.Sprintf(`{"receiver":"bluegreen","status":%q,"alerts":[{"status":%q,"labels":{"alertname":"Errors",%s},
 		"annotations":{"summary":"too many errors"},"startsAt":%q,"endsAt":"0001-01-01T00:00:00Z","generatorURL":"","fingerprint":"1"}],
@@ -47,7 +48,7 @@ func (b *browser) send(body string) (status int, answer string) {
 func TestAlerts(t *testing.T) {
 	with, secrets := tokens(t)
 	var log bytes.Buffer
-	e := newEstate(t, with, WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	e := newTestPanel(t, with, WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	b := e.browser().with("Authorization", "Bearer "+secrets[Operator])
 	began := time.Now()
 	is := func(what, body string, wantStatus int, words ...string) {
@@ -111,7 +112,7 @@ func TestAlerts(t *testing.T) {
 }
 
 func TestPlainAlert(t *testing.T) {
-	e := newEstate(t, WithLocalUser("ann@desk"))
+	e := newTestPanel(t, WithLocalUser("ann@desk"))
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Blue}); err != nil {
 		t.Fatal(err)
 	}
@@ -125,17 +126,55 @@ func TestPlainAlert(t *testing.T) {
 
 func TestWhoMaySendAlerts(t *testing.T) {
 	with, secrets := tokens(t)
-	e := newEstate(t, with)
+	e := newTestPanel(t, with)
 	for secret, want := range map[string]int{"": http.StatusUnauthorized, "wrong": http.StatusUnauthorized, secrets[Viewer]: http.StatusForbidden} {
 		if status, _ := e.browser().with("Authorization", "Bearer "+secret).send(sent(firing, `"channel":"checkout"`, time.Now())); status != want {
 			t.Errorf("%q: status %d, want %d", secret, status, want)
 		}
 	}
+}
+
+// Alertmanager does not repeat a delivered alert for hours. An alert that was already firing
+// before the release still stops it. A resolved alert does not.
+func TestAlertBeforeTheRelease(t *testing.T) {
+	with, secrets := tokens(t)
+	e := newTestPanel(t, with)
 	b := e.browser().with("Authorization", "Bearer "+secrets[Operator])
-	for range 100 {
-		if status, _ := b.send(sent(firing, `"channel":"checkout"`, time.Now())); status == http.StatusServiceUnavailable {
-			return // so that Alertmanager tries again
+	began := time.Now()
+	const over, lasting = `"channel":"checkout","pod":"1"`, `"channel":"checkout","pod":"2"`
+	send := func(status, labels string) {
+		t.Helper()
+		if code, answer := b.send(sent(status, labels, began)); code != http.StatusOK {
+			t.Fatalf("status %d: %s", code, answer)
 		}
 	}
-	t.Error("100 messages at once were taken")
+	release := func(id string) {
+		t.Helper()
+		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: id, Stable: sdk.Green}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	looked := func() *sdk.Zero {
+		t.Helper()
+		for range 2 { // the second round begins after the end of the first
+			e.panel.poller.get(t.Context(), since(time.Now()))
+		}
+		doc, err := e.store.Document(t.Context(), "checkout")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return doc.Zero
+	}
+	send(firing, over)
+	send("resolved", over)
+	release("r1")
+	if zero := looked(); zero != nil {
+		t.Fatalf("an alert that was over has stopped the release: %v", zero)
+	}
+	if _, err := e.store.Finish(t.Context(), "checkout"); err != nil {
+		t.Fatal(err)
+	}
+	send(firing, lasting)
+	release("r2")
+	eventually.True(t, "the alert that lasts stops the release", func() bool { zero := looked(); return zero != nil && zero.Color == sdk.Blue })
 }

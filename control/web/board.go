@@ -10,27 +10,27 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// maxSingle is how many processes are shown one by one; of more, there is a line for
-// each service.
+// maxSingle is the largest number of processes that the board lists one by one. A larger board has
+// one row for each colour of a service.
 const maxSingle = 60
 
-// boardView is what is around the rows of the process board.
+// boardView is the data of the process board without its rows.
 type boardView struct {
 	Channel string
-	Service string // "": all
-	Single  bool   // a row is a process
+	Service string // "": all services
+	Single  bool   // each row is one process
 	None    bool
 	Others  int
 }
 
-// boardRow is a process, or the processes of a colour of a service.
+// boardRow is one process, or all processes of one colour of a service.
 type boardRow struct {
 	ID      string
 	Channel string
 	Service string
 	Color   sdk.Color
 	Lane    string
-	Name    string // of the process; "": several
+	Name    string // of the process; "": the row combines several processes
 	Title   string
 	Count   int
 	Version string
@@ -38,7 +38,7 @@ type boardRow struct {
 	Works   [3]cell // RPC, MQ, JOB
 }
 
-// cell says in a word how something stands.
+// cell is a state in one word, with its CSS class.
 type cell struct {
 	Class string // ok, busy, off, bad
 	Text  string
@@ -87,9 +87,9 @@ func (v *views) process(ch *sdk.Channel, p *store.Process) boardRow {
 	return r
 }
 
-// work is how a process, or several, stands with RPC, messages or jobs.
+// work counts processes by the state of their RPC, messages or jobs.
 type work struct {
-	has, left, idle int // processes that have such work, that start nothing of it any more, that have none
+	has, left, idle int // processes with such work, those that start no more of it, those without any
 	pending         int64
 }
 
@@ -97,8 +97,8 @@ func (w work) plus(o work) work {
 	return work{w.has + o.has, w.left + o.left, w.idle + o.idle, w.pending + o.pending}
 }
 
-// works are RPC, messages and jobs of a process. What is under way is told rarely, and
-// counts only where a colour is on its way out.
+// works returns the states of RPC, messages and jobs of a process. Processes rarely report their
+// in-flight work, so works counts it only while the colour is being drained.
 func works(ch *sdk.Channel, p *store.Process) [3]work {
 	leaving := ch.IsActive() && p.Color != sdk.Neutral && (ch.Share.Of(p.Color) == 0 || ch.Stage.Of(p.Color) == sdk.Out)
 	rpc := work{has: 1}
@@ -147,7 +147,7 @@ func (v *views) work(w work) cell {
 	return cell{"ok", v.say("board.runs")}
 }
 
-// groups has a row for each colour of each service.
+// groups returns one row for each colour of each service.
 func (v *views) groups(ch *sdk.Channel, all []store.Process) (rows []boardRow) {
 	for i := 0; i < len(all); {
 		end := i
@@ -181,10 +181,10 @@ func (v *views) groups(ch *sdk.Channel, all []store.Process) (rows []boardRow) {
 	return rows
 }
 
-// maxHolds is how many holds are named.
+// maxHolds is the largest number of blockers in the list.
 const maxHolds = 8
 
-// convergence says who follows the rules.
+// convergence counts the processes that follow the rules.
 type convergence struct {
 	Known      bool
 	Revision   int64
@@ -202,7 +202,7 @@ func newConvergence(c *channel) (out convergence) {
 		return out
 	}
 	out = convergence{
-		Known: true, Revision: b.Channel.Revision, Converged: b.Converged, All: len(b.Processes) + b.Others,
+		Known: true, Revision: b.Channel.Revision, Converged: b.Converged, All: b.Expected(),
 		Holds: b.Holds, Unreadable: b.Unreadable,
 	}
 	if out.All > 0 {

@@ -8,7 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// callsView is who calls whom in a channel, and which calls left their colour.
+// callsView is the call graph of a channel, with its cross-colour calls.
 type callsView struct {
 	Connected, Known bool
 	Problem          string
@@ -16,7 +16,7 @@ type callsView struct {
 	Width, Height    int
 	Nodes            []node
 	Lines            []line
-	Table            []Edge // in place of a drawing that nobody could read
+	Table            []Edge // replaces a graph that would be too large
 	Pairs, Crossed   int
 }
 
@@ -24,17 +24,17 @@ type node struct {
 	Name          string
 	X, Y          int
 	Width, Height int
-	In            bool // of the channel
+	In            bool // the service belongs to the channel
 }
 
-// line is an edge as it is drawn.
+// line is an edge of the graph with its position.
 type line struct {
 	Edge
 	Path string
-	Side string // blue, green, both or neutral: where the calls go
+	Side string // colour of the called processes: blue, green, both or neutral
 }
 
-// The drawing of who calls whom.
+// Sizes of the call graph.
 const (
 	maxNodes   = 24
 	nodeWidth  = 132
@@ -75,7 +75,7 @@ func newCalls(ch *sdk.Channel, f fact[Traffic]) callsView {
 	return out
 }
 
-// layers puts each service behind those that call it. Calls in a circle end somewhere.
+// layers assigns each service to a column to the right of its callers. It cuts cycles.
 func layers(edges []Edge) map[string]int {
 	level := map[string]int{}
 	for _, e := range edges {
@@ -105,7 +105,7 @@ func (c *callsView) draw(ch *sdk.Channel, edges []Edge, levels map[string]int) {
 	at := map[string]node{}
 	for _, name := range names {
 		l := levels[name]
-		if _, seen := column[l]; !seen { // levels that a circle left empty take no room
+		if _, seen := column[l]; !seen { // levels that a cycle left empty get no column
 			column[l], used = used, used+1
 		}
 		n := node{
@@ -123,7 +123,8 @@ func (c *callsView) draw(ch *sdk.Channel, edges []Edge, levels map[string]int) {
 	}
 }
 
-// curve leads from one node to another; one that is far passes below those between.
+// curve returns the SVG path from one node to another. If far is set, the path runs below the
+// nodes in between.
 func curve(from, to node, far bool) string {
 	x1, y1, x2, y2 := from.X+nodeWidth, from.Y+nodeHeight/2, to.X, to.Y+nodeHeight/2
 	if !far {

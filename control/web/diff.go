@@ -2,7 +2,8 @@ package web
 
 import "strings"
 
-// diffLines tells the lines of [view.Compare] apart, for whoever cannot see a sign.
+// diffLines classifies the lines of [view.Compare], so that the page can show added and removed
+// lines in different colours.
 func diffLines(text string) (all []diffLine) {
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")

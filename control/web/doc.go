@@ -1,14 +1,15 @@
-// Package web is the panel: a person sees releases in a browser and drives them.
+// Package web implements the panel, which shows and controls releases in a browser.
 //
-// A [Panel] is an http.Handler. Decide who may use it: without [WithTokens] and
-// [WithLogin] it answers only to this machine, and whoever is on it may do everything.
-// What it knows of messages, jobs and calls comes from functions, for control knows no
-// middleware; a page without its function says that it is not connected.
+// A [Panel] is an [http.Handler]. Decide who may use it: without [WithTokens] and [WithLogin], it
+// serves only requests from the same machine, and every local user has all permissions. The
+// options [WithMessages], [WithJobs] and [WithTraffic] supply the data about messages, jobs and
+// calls. A page without its data says that it is not connected.
 //
-// At /alerts it takes messages of Alertmanager's, which take everything from the new code
-// of the channels that they name.
+// The path /alerts accepts messages of Alertmanager. A firing alert shifts all traffic of its
+// channel away from the new code.
 //
-// One goroutine reads the documents and reports for all viewers, more rarely while
-// nobody looks. Pages are rendered once for all who see the same, and viewers get the
-// parts that have changed. Pages work without JavaScript, and are then not live.
+// One goroutine reads documents and reports for all viewers. It reads less often while no page is
+// open. The panel renders each page once for all viewers with the same content, and sends them
+// only the parts that have changed. Pages also work without JavaScript, but then without live
+// updates.
 package web

@@ -8,7 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// explainView is the page that says where a call goes.
+// explainView is the page that explains the routing of a call.
 type explainView struct {
 	Connected bool
 	Channels  []string
@@ -17,7 +17,7 @@ type explainView struct {
 	Problem   string
 }
 
-// answer is an explanation with its decision in words.
+// answer is an explanation with its decision as text.
 type answer struct {
 	view.Explanation
 	Said  string

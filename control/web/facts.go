@@ -2,57 +2,56 @@ package web
 
 import "github.com/bluegreen-go/bluegreen/sdk"
 
-// SubscriptionState says how far a subscription is in its handover from one consumer
-// group to three.
+// SubscriptionState is the state of a subscription's consumer group migration.
 type SubscriptionState string
 
-// The states.
+// The states of a consumer group migration.
 const (
-	Single   SubscriptionState = "single"   // the base group has everything
-	Prepared SubscriptionState = "prepared" // the coloured groups are there and own nothing yet
+	Single   SubscriptionState = "single"   // the base group receives all messages
+	Prepared SubscriptionState = "prepared" // the coloured groups exist, but receive no messages yet
 	Coloured SubscriptionState = "coloured" // each colour's messages go to its group
-	Closing  SubscriptionState = "closing"  // the coloured groups own nothing new and empty themselves
+	Closing  SubscriptionState = "closing"  // the coloured groups only finish their messages
 )
 
-// Subscription is how the messages of a topic come to a service.
+// Subscription is the subscription of a service to a topic.
 type Subscription struct {
 	Service string
 	Group   string // the base group
 	Topic   string
 	Channel string
 	State   SubscriptionState
-	// Base, Blue and Green are its consumer groups.
+	// Base, Blue and Green are the consumer groups of the subscription.
 	Base, Blue, Green ConsumerGroup
-	Problem           string // why it cannot be read, or what is wrong
+	Problem           string // why the subscription cannot be read, or a problem that it has
 }
 
 // ConsumerGroup is one consumer group of a [Subscription].
 type ConsumerGroup struct {
-	Members   sdk.PerColor[int] // that the group has, by their colour
+	Members   sdk.PerColor[int] // members of each colour
 	Neutral   int               // members without a colour
-	Strangers int               // members that are no process which reports
-	Backlog   int64             // messages not handled yet
+	Strangers int               // members that do not report, such as consumers without the SDK
+	Backlog   int64             // messages that are not handled yet
 }
 
-// Traffic is what is known of calls between services.
+// Traffic describes the calls between services.
 type Traffic struct {
 	Crossings []Crossing
 	Edges     []Edge
 }
 
-// Crossing counts calls that left their decided colour.
+// Crossing counts calls of a channel that went to the other colour than decided, for one reason.
 type Crossing struct {
 	Channel string
 	Reason  sdk.Reason
 	Count   int64
 }
 
-// Edge is who calls whom.
+// Edge describes the calls from one service to another.
 type Edge struct {
 	From, To string
-	// Calls are those that have come to each colour of To lately, Neutral those to
-	// processes without one.
+	// Calls counts the recent calls to each colour of To; Neutral counts those to processes
+	// without a colour.
 	Calls   sdk.PerColor[int64]
 	Neutral int64
-	Crossed int64 // calls that left their decided colour
+	Crossed int64 // calls that went to the other colour than decided
 }

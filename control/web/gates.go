@@ -8,20 +8,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// gatesView are the gates of the present step.
+// gatesView shows the gates of the current step.
 type gatesView struct {
 	All []gateView
-	May bool // the reader may go on without one
+	May bool // the user may override a gate
 }
 
 type gateView struct {
 	Channel, Name string
-	Over          *run.Overridden // nil: it is asked
-	Verdict       string          // as of now; "": only who runs the release knows
+	Over          *run.Overridden // nil: the gate is evaluated
+	Verdict       string          // the current verdict; "": only the runner of the release knows it
 	Text          string
 }
 
-// newGates lists the gates of the present step.
+// newGates lists the gates of the current step.
 func newGates(c *channel) (all []gateView) {
 	rec := c.release
 	if rec == nil || rec.State.Over() {
@@ -42,8 +42,8 @@ func newGates(c *channel) (all []gateView) {
 	return all
 }
 
-// answersOf asks those gates of the present step that need nothing but the reports, by
-// the function with which the runner asks them.
+// answersOf evaluates those gates of the current step that need only the reports. It uses the same
+// function as the runner.
 func answersOf(rec *run.Record, ch *sdk.Channel, reports []sdk.Report) map[string]gate.Answer {
 	if rec == nil || rec.State.Over() || !ch.IsActive() {
 		return nil

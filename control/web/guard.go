@@ -6,17 +6,18 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
 )
 
-// policy lets a page load nothing that is not the panel's own, and run no script that
-// is written into it.
+// policy is the content security policy: a page loads only the panel's own files and runs no
+// inline script.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-// guarded is what stands before all pages.
+// guarded applies limits and security headers to all requests.
 func (p *Panel) guarded(next http.Handler) (http.Handler, error) {
 	forms := http.NewCrossOriginProtection()
 	for _, origin := range p.cfg.origins {
@@ -44,7 +45,8 @@ func (p *Panel) guarded(next http.Handler) (http.Handler, error) {
 			p.tooMany(w, r)
 		default:
 			if r.Method == http.MethodPost {
-				// A limit of the server's for all requests would end streams, too. Recorders have none.
+				// A read timeout of the whole server would also end streams. Response recorders
+				// have none.
 				_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(formLimit))
 			}
 			most := int64(maxForm)
@@ -59,11 +61,12 @@ func (p *Panel) guarded(next http.Handler) (http.Handler, error) {
 
 const (
 	maxForm   = 64 << 10         // bytes
-	formLimit = 10 * time.Second // until it is there
+	formLimit = 10 * time.Second // for receiving a form
 )
 
-// local reports whether a request comes from this machine and was meant for it: not by
-// a proxy, and not by a page elsewhere whose name was made to lead here.
+// local reports whether a request comes from this machine and is addressed to it. It rejects
+// requests through a proxy. It also rejects requests to a foreign host name that resolves to this
+// machine.
 func local(r *http.Request) bool {
 	from, err := netip.ParseAddr(remote(r))
 	if err != nil || !from.Unmap().IsLoopback() || r.Header.Get("X-Forwarded-For") != "" || r.Header.Get("Forwarded") != "" {
@@ -76,11 +79,11 @@ func local(r *http.Request) bool {
 	if host == "localhost" {
 		return true
 	}
-	to, err := netip.ParseAddr(host)
+	to, err := netip.ParseAddr(strings.Trim(host, "[]")) // an IPv6 address without a port has brackets
 	return err == nil && to.IsLoopback()
 }
 
-// remote is the address that a request comes from, without its port.
+// remote returns the address of the client, without its port.
 func remote(r *http.Request) string {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil {
@@ -89,12 +92,12 @@ func remote(r *http.Request) string {
 	return host
 }
 
-// limits bound how often an address may ask.
+// limits bounds the request rates of each address or user.
 type limits struct {
-	requests *limiter // of any kind
+	requests *limiter // all requests
 	signIns  *limiter
 	actions  *limiter
-	alerts   *limiter // by token
+	alerts   *limiter // by user
 }
 
 func newLimits() *limits {
@@ -102,9 +105,9 @@ func newLimits() *limits {
 }
 
 const (
-	// maxAddresses bounds how many addresses a limiter knows.
+	// maxAddresses is the largest number of addresses that a limiter remembers.
 	maxAddresses = 10000
-	// forgetAfter is after how long an address may do everything again.
+	// forgetAfter is the time after which an address has its full allowance again.
 	forgetAfter = 5 * time.Minute
 )
 
@@ -135,7 +138,7 @@ func (l *limiter) allow(who string) bool {
 			maps.DeleteFunc(l.all, func(_ string, a *allowance) bool { return now.Sub(a.last) > forgetAfter })
 		}
 		if len(l.all) >= maxAddresses {
-			clear(l.all) // who has many addresses must not lock out the others
+			clear(l.all) // a client with many addresses must not lock out the others
 		}
 		a = &allowance{Limiter: rate.NewLimiter(l.each, l.burst)}
 		l.all[who] = a
@@ -147,13 +150,13 @@ func (l *limiter) allow(who string) bool {
 func (p *Panel) tooMany(w http.ResponseWriter, r *http.Request) {
 	status := http.StatusTooManyRequests
 	if r.URL.Path == alertsPath {
-		status = http.StatusServiceUnavailable // Alertmanager gives up at others
+		status = http.StatusServiceUnavailable // Alertmanager does not retry at once after a 4xx
 	}
 	w.Header().Set("Retry-After", "5")
 	p.fail(w, r, status, "error.often")
 }
 
-// audit logs who did what, or was not let.
+// audit logs an action with its user, also if the action was refused.
 func (p *Panel) audit(r *http.Request, what string, attrs ...slog.Attr) {
 	u := userOf(r)
 	attrs = append([]slog.Attr{

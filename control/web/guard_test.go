@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Who asks too often waits; others do not, and neither does the same one later.
+// A client that sends too many requests is refused, and accepted again later. Other clients are
+// not affected.
 func TestLimiter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLimiter(1, 5)
@@ -36,14 +37,33 @@ func TestLimiter(t *testing.T) {
 	})
 }
 
-func TestTooManySignIns(t *testing.T) {
-	with, _ := tokens(t)
-	e := newEstate(t, with)
-	b := e.browser()
-	for range 100 {
-		if status, _ := b.post("/login", nil); status == http.StatusTooManyRequests {
-			return
-		}
+// On a fake clock all requests arrive at the same time, so exactly the burst of the limit is
+// accepted.
+func TestTooManyRequestsAtOnce(t *testing.T) {
+	with, secrets := tokens(t)
+	for _, tt := range []struct {
+		name, path, contentType, secret, body string
+		passed, refused                       int // statuses
+	}{
+		{"sign-ins", "/login", "application/x-www-form-urlencoded", "", "", http.StatusForbidden, http.StatusTooManyRequests},
+		// Alertmanager retries at once only after a 5xx.
+		{"alerts", alertsPath, "application/json", secrets[Operator], "{}", http.StatusBadRequest, http.StatusServiceUnavailable},
+		{"edits of a channel", "/channels/checkout/edit", "application/x-www-form-urlencoded", secrets[Operator], "service=order", http.StatusBadRequest, http.StatusTooManyRequests},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				e := newBareEstate(t, with)
+				defer e.panel.Close()
+				for i := range 25 {
+					want := tt.passed
+					if i >= 20 {
+						want = tt.refused
+					}
+					if status := e.ask(tt.path, tt.contentType, tt.secret, tt.body); status != want {
+						t.Fatalf("request %d: status %d, want %d", i+1, status, want)
+					}
+				}
+			})
+		})
 	}
-	t.Error("100 wrong tokens were tried")
 }

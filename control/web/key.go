@@ -1,6 +1,6 @@
 package web
 
-// The pages that are live.
+// The pages with live updates.
 const (
 	pageChannels = "channels"
 	pageRelease  = "release"
@@ -8,13 +8,13 @@ const (
 	pageJobs     = "jobs"
 )
 
-// Subjects that the poller reads only while somebody looks.
+// Subjects that the poller reads only while a page needs them.
 const (
-	subjectChannel = "channel/" // + its name
+	subjectChannel = "channel/" // followed by the channel's name
 	subjectTraffic = "traffic"
 )
 
-// key is a page as some people see it.
+// key identifies the content of a page. Viewers with the same key share the rendered page.
 type key struct {
 	page    string
 	channel string
@@ -23,10 +23,10 @@ type key struct {
 	role    Role
 }
 
-// subjects are what the page needs to be read.
+// subjects returns the subjects that the poller must read for the page.
 func (k key) subjects() []string {
 	if k.page == pageRelease {
-		return []string{subjectChannel + k.channel, subjectTraffic}
+		return []string{subjectChannel + k.channel, subjectTraffic, pageMessages}
 	}
 	return []string{k.page}
 }

@@ -12,13 +12,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The estate that the panel has to stand.
+// The size of a channel that the panel must support.
 const (
 	manyServices = 500
 	perService   = 20
 )
 
-// large is a panel over 10,000 processes, which reads only when it is told to.
+// large returns a panel with 10,000 processes. Its poller reads only on demand.
 func large(tb testing.TB) (*Panel, *store.Memory, key) {
 	tb.Helper()
 	memory := store.NewMemory()
@@ -55,8 +55,8 @@ func large(tb testing.TB) (*Panel, *store.Memory, key) {
 	return p, memory, k
 }
 
-// BenchmarkFirstPage reads 10,000 processes and renders their page: what the first
-// viewer costs.
+// BenchmarkFirstPage reads 10,000 processes and renders their page. This is the cost of the first
+// viewer.
 func BenchmarkFirstPage(b *testing.B) {
 	p, _, k := large(b)
 	for b.Loop() {
@@ -65,42 +65,46 @@ func BenchmarkFirstPage(b *testing.B) {
 	}
 }
 
-// In a large estate a page stays readable, and an update is as large as what has
-// changed, however long a viewer does not read.
+// In a large channel, the page has a bounded size. An update contains only the changes, even if a
+// viewer has not read for a long time. The charts of the comparison change with time, which is
+// therefore simulated.
 func TestLargeEstate(t *testing.T) {
-	p, memory, k := large(t)
-	ctx := t.Context()
-	p.poller.get(ctx, func(s *snapshot) bool { return !s.began.IsZero() }) // its own goroutine rests from here on
-	parts, version := p.live.page(k, true, func() []fragment { return p.fragments(k, p.poller.round(ctx)) })
-	page := 0
-	for _, f := range parts {
-		page += len(f.html)
-	}
-	if page > 1<<20 {
-		t.Errorf("a page of %d bytes", page)
-	}
-	viewer := p.live.join(k, version, nil)
-	all, err := memory.Agents(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range 2 {
-		r := all[0]
-		r.Seq += int64(i) + 1
-		r.Identity.Version = fmt.Sprint("v", i)
-		memory.PutAgent(r)
-		p.look(p.poller.round(ctx))
-	}
-	update := viewer.event("e")
-	t.Logf("page %d bytes, update %d bytes", page, len(update))
-	if !strings.Contains(update, "v1") || len(update) > 8<<10 {
-		t.Errorf("an update of %d bytes for one process", len(update))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		p, memory, k := large(t)
+		ctx := t.Context()
+		p.poller.get(ctx, func(s *snapshot) bool { return !s.began.IsZero() })
+		synctest.Wait() // the poller pauses; from here on, the test reads in its place
+		parts, version := p.live.page(k, true, func() []fragment { return p.fragments(k, p.poller.round(ctx)) })
+		page := 0
+		for _, f := range parts {
+			page += len(f.html)
+		}
+		if page > 1<<20 {
+			t.Errorf("a page of %d bytes", page)
+		}
+		viewer := p.live.join(k, version, nil)
+		all, err := memory.Agents(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range 2 {
+			r := all[0]
+			r.Seq += int64(i) + 1
+			r.Identity.Version = fmt.Sprint("v", i)
+			memory.PutAgent(r)
+			p.look(p.poller.round(ctx))
+		}
+		update := viewer.event("e")
+		t.Logf("page %d bytes, update %d bytes", page, len(update))
+		if !strings.Contains(update, "v1") || len(update) > 8<<10 {
+			t.Errorf("an update of %d bytes for one process", len(update))
+		}
+	})
 }
 
-// Hours of changes leave nothing behind, whether viewers read them or not.
+// Hours of changes do not increase the used memory, whether or not viewers read them.
 func TestMemoryStaysFlat(t *testing.T) {
-	const slack = 1 << 20 // what the runtime keeps is not the same each time; all updates are 2 MB
+	const slack = 1 << 20 // the runtime's own memory varies; all updates together have 2 MB
 	synctest.Test(t, func(t *testing.T) {
 		e := newBareEstate(t)
 		defer e.panel.Close()
@@ -117,7 +121,7 @@ func TestMemoryStaysFlat(t *testing.T) {
 				e.name = strings.Repeat("x", 500+n%5) // all rows change
 				e.report()
 				e.panel.sessions.begin(user{"ann", Viewer}, time.Now())
-				<-time.After(restful + time.Second) // in which the panel looks once
+				<-time.After(restful + time.Second) // long enough for one round of the poller
 				read += len(reads.event("e"))
 			}
 			runtime.GC()

@@ -9,11 +9,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// channelsView is what is around the list of channels.
+// channelsView is the data of the list of channels, without its rows.
 type channelsView struct {
 	None   bool
 	Active int
-	Needs  int // that wait for a person
+	Needs  int // releases that wait for a user
 	Broken []string
 }
 
@@ -27,7 +27,7 @@ type channelRow struct {
 	Active   bool
 	Bar      []barPart
 	Services int
-	Words    string // that the filter looks at
+	Words    string // text for the filter
 	Since    time.Time
 	Needs    bool
 	Problem  string
@@ -55,7 +55,7 @@ func (v *views) channels(s *snapshot) []fragment {
 	return []fragment{table(v, "channels", data, rows, func(r channelRow) string { return rowID("channel", r.Name) })}
 }
 
-// factView is what is around a list that a function of the configuration gives.
+// factView is the data of a list that an option supplies, without its rows.
 type factView struct {
 	Connected, Known, None bool
 	Problem                string
@@ -65,7 +65,7 @@ func newFactView[T any](f fact[[]T]) factView {
 	return factView{f.connected, f.known, len(f.value) == 0, f.problem}
 }
 
-// subscriptionRow is a subscription with its groups in their order.
+// subscriptionRow is a subscription with its consumer groups in display order.
 type subscriptionRow struct {
 	Subscription
 	Groups []ConsumerGroup
@@ -88,7 +88,7 @@ type jobRow struct {
 	Last                time.Time
 }
 
-// Runners are the colours whose processes may start items.
+// Runners returns the colours to show for the job: blue, green, and neutral if it has processes.
 func (r jobRow) Runners() (all []view.JobColor) {
 	for _, c := range r.Colors {
 		if c.Processes > 0 || c.Color != sdk.Neutral {

@@ -14,25 +14,25 @@ import (
 	"time"
 )
 
-// fragment is a part of a page that changes by itself: one element with the id.
+// fragment is a part of a page with live updates: the HTML element with the id.
 type fragment struct {
 	id   string
 	html template.HTML
-	// rows are elements within it. If nothing else differs, only those that do are sent.
+	// rows are elements within the fragment. If only rows differ, viewers receive only these.
 	rows  []fragment
-	frame template.HTML // what is around the rows
+	frame template.HTML // the element without its rows
 }
 
-// topic is a page for all who see the same.
+// topic is a rendered page that several viewers share.
 type topic struct {
 	key     key
 	parts   []fragment
-	changed map[string]int64 // id → version with which it came
+	changed map[string]int64 // version of the last change, by id
 	viewers map[*viewer]bool
-	used    time.Time // when it was asked for last
+	used    time.Time // the time of the last request
 }
 
-// viewer is one stream. What it has not taken yet is kept once for each part.
+// viewer is one stream. For each part it keeps only the newest pending change.
 type viewer struct {
 	mu      sync.Mutex
 	pending map[string]parcel
@@ -41,7 +41,7 @@ type viewer struct {
 	ready   chan struct{}
 }
 
-// parcel is a part on its way. A row that came after its table is put into it after.
+// parcel is a changed part that a viewer has not received yet.
 type parcel struct {
 	order int
 	ID    string        `json:"id"`
@@ -49,22 +49,23 @@ type parcel struct {
 }
 
 const (
-	// maxTopics bounds how many pages are kept.
+	// maxTopics is the largest number of pages that are kept.
 	maxTopics = 200
-	// maxViewers bounds how many streams there are.
+	// maxViewers is the largest number of streams.
 	maxViewers = 1000
-	// keepTopic is how long a page is kept up to date for who has loaded it and has no
-	// stream yet.
+	// keepTopic is how long a page without viewers is kept up to date after its last request, so
+	// that a browser can load it and then open its stream.
 	keepTopic = time.Minute
-	// heartbeat keeps proxies from closing a stream, and notices viewers who are gone.
+	// heartbeat is the time between two empty events. They keep proxies from closing the stream,
+	// and detect streams that are closed.
 	heartbeat = 15 * time.Second
-	// writeLimit is how long a viewer may take to read.
+	// writeLimit is the write timeout of a stream.
 	writeLimit = 10 * time.Second
 )
 
-// live has the pages that are looked at.
+// live contains the pages that viewers have open.
 type live struct {
-	epoch string // tells this panel's versions from those of another one
+	epoch string // distinguishes the versions of this panel from those of another process
 
 	mu      sync.Mutex
 	version int64
@@ -76,8 +77,8 @@ func newLive() *live {
 	return &live{epoch: strconv.FormatUint(rand.Uint64(), 36), topics: map[key]*topic{}}
 }
 
-// page returns the parts of a page and their version; render makes them where nobody
-// has the page yet, or where it is to be fresh.
+// page returns the parts of a page and their version. It calls render if the page is not kept yet,
+// or if fresh is set.
 func (l *live) page(k key, fresh bool, render func() []fragment) ([]fragment, string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -91,7 +92,7 @@ func (l *live) page(k key, fresh bool, render func() []fragment) ([]fragment, st
 	return t.parts, l.epoch + "." + strconv.FormatInt(l.version, 10)
 }
 
-// topic returns what is kept of a page, or makes it.
+// topic returns the kept page, or creates it.
 func (l *live) topic(k key) (t *topic, made bool) {
 	if t = l.topics[k]; t != nil {
 		return t, false
@@ -102,7 +103,7 @@ func (l *live) topic(k key) (t *topic, made bool) {
 	return t, true
 }
 
-// shrink forgets the page that was asked for least lately if there are too many.
+// shrink drops the least recently used page without viewers if there are too many pages.
 func (l *live) shrink() {
 	if len(l.topics) < maxTopics {
 		return
@@ -118,7 +119,7 @@ func (l *live) shrink() {
 	}
 }
 
-// update renders all pages anew and tells their viewers what has changed.
+// update renders all pages again and sends the changes to their viewers.
 func (l *live) update(render func(*topic) []fragment) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -130,7 +131,7 @@ func (l *live) update(render func(*topic) []fragment) {
 	}
 }
 
-// take replaces the parts and tells the viewers.
+// take replaces the parts and sends the changes to the viewers.
 func (t *topic) take(parts []fragment, version int64) {
 	news := difference(t.parts, parts)
 	t.parts = parts
@@ -148,7 +149,7 @@ func (t *topic) take(parts []fragment, version int64) {
 	}
 }
 
-// difference is what a viewer of before needs to see after.
+// difference returns the parts that have changed between before and after.
 func difference(before, after []fragment) (news []fragment) {
 	was := map[string]*fragment{}
 	for i := range before {
@@ -178,7 +179,7 @@ func (v *viewer) give(news []fragment, version int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for _, f := range news {
-		for _, row := range f.rows { // they are in it
+		for _, row := range f.rows { // the part contains them
 			delete(v.pending, row.id)
 		}
 		v.next++
@@ -191,8 +192,8 @@ func (v *viewer) give(news []fragment, version int64) {
 	}
 }
 
-// join adds a viewer who has a page as it was at a version; it is nil if there are too
-// many.
+// join adds a viewer and returns it. has is the version of the page in the browser: the viewer
+// first receives all changes since that version. join returns nil if there are too many viewers.
 func (l *live) join(k key, has string, render func() []fragment) *viewer {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -207,7 +208,7 @@ func (l *live) join(k key, has string, render func() []fragment) *viewer {
 	epoch, text, _ := strings.Cut(has, ".")
 	version, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || epoch != l.epoch {
-		version = -1 // of another life of the panel: everything
+		version = -1 // version of another panel process: send everything
 	}
 	if missed := t.since(version); len(missed) > 0 {
 		v.give(missed, l.version)
@@ -217,7 +218,7 @@ func (l *live) join(k key, has string, render func() []fragment) *viewer {
 	return v
 }
 
-// since lists the parts that came after a version.
+// since returns the parts that have changed after a version.
 func (t *topic) since(version int64) (missed []fragment) {
 	for _, f := range t.parts {
 		if t.changed[f.id] > version {
@@ -243,7 +244,7 @@ func (l *live) leave(k key, v *viewer) {
 	}
 }
 
-// stream writes what changes until the viewer or the panel is gone.
+// stream writes changes until the viewer disconnects or the panel closes.
 func (p *Panel) stream(w http.ResponseWriter, r *http.Request, k key) {
 	has := r.FormValue("has")
 	if last := r.Header.Get("Last-Event-ID"); last != "" {
@@ -261,7 +262,7 @@ func (p *Panel) stream(w http.ResponseWriter, r *http.Request, k key) {
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()
 	for text := ": hello\n\n"; ; {
-		_ = out.SetWriteDeadline(time.Now().Add(writeLimit)) // recorders have none
+		_ = out.SetWriteDeadline(time.Now().Add(writeLimit)) // response recorders have none
 		if _, err := w.Write([]byte(text)); err != nil {
 			return
 		}
@@ -284,7 +285,7 @@ func (p *Panel) stream(w http.ResponseWriter, r *http.Request, k key) {
 	}
 }
 
-// event takes what is pending: one event with all parts.
+// event returns the pending parts as one event.
 func (v *viewer) event(epoch string) string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -293,8 +294,8 @@ func (v *viewer) event(epoch string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "id: %s.%d\nevent: parts\ndata: ", epoch, v.version)
 	enc := json.NewEncoder(&b) // ends the line
-	enc.SetEscapeHTML(false)   // no page is made of it but by the panel's own script
-	_ = enc.Encode(parcels)    // texts always are JSON
+	enc.SetEscapeHTML(false)   // only the panel's own script uses it
+	_ = enc.Encode(parcels)    // strings always encode to JSON
 	b.WriteByte('\n')
 	return b.String()
 }

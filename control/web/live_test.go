@@ -11,10 +11,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// stream is what a browser gets after it has a page.
+// stream reads the live updates of a page.
 type stream struct {
 	t      *testing.T
 	cancel context.CancelFunc
@@ -25,7 +26,7 @@ type stream struct {
 
 var liveAddress = regexp.MustCompile(`data-live="([^"]+)"`)
 
-// follow opens the stream of a page; from, if set, is the last event that it had.
+// follow opens the stream of a page. from is the id of the last event that the browser has, or "".
 func (b *browser) follow(page, from string) *stream {
 	b.t.Helper()
 	found := liveAddress.FindStringSubmatch(page)
@@ -58,7 +59,7 @@ func (s *stream) close() {
 	_ = s.body.Close()
 }
 
-// next is the next event: its parts by their ids. It is nil at the end.
+// next returns the parts of the next event by their ids. It returns nil at the end of the stream.
 func (s *stream) next() map[string]string {
 	s.t.Helper()
 	for s.lines.Scan() {
@@ -81,8 +82,8 @@ func (s *stream) next() map[string]string {
 	return nil
 }
 
-// change lets one process say something else.
-func (e *estate) change(version string) {
+// change makes one process report another version.
+func (e *testPanel) change(version string) {
 	e.t.Helper()
 	doc, err := e.store.Document(e.t.Context(), "checkout")
 	if err != nil {
@@ -94,9 +95,9 @@ func (e *estate) change(version string) {
 	e.memory.PutAgent(r)
 }
 
-// Viewers get what has changed, and nothing else.
+// Viewers receive only the parts that have changed.
 func TestDeltas(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	b := e.browser()
 	page := b.get("/channels/checkout")
 	s := b.follow(page, "")
@@ -118,10 +119,10 @@ func TestDeltas(t *testing.T) {
 	}
 }
 
-// A stream ends with its viewer, and all end with the panel; that no goroutine is left
-// is for TestMain.
+// A stream ends when its viewer disconnects, and all streams end with the panel. TestMain checks
+// that no goroutine is left.
 func TestStreamsEnd(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	b := e.browser()
 	page := b.get("/")
 	gone, stays := b.follow(page, ""), b.follow(page, "")
@@ -130,14 +131,14 @@ func TestStreamsEnd(t *testing.T) {
 		defer e.panel.live.mu.Unlock()
 		return e.panel.live.viewers
 	}
-	wait(t, "two viewers", func() bool { return viewers() == 2 })
+	eventually.True(t, "two viewers", func() bool { return viewers() == 2 })
 	gone.close()
-	wait(t, "one viewer", func() bool { return viewers() == 1 })
+	eventually.True(t, "one viewer", func() bool { return viewers() == 1 })
 	e.panel.Close()
 	for stays.next() != nil {
 	}
-	wait(t, "no viewer", func() bool { return viewers() == 0 })
-	e.panel.Close() // again does nothing
+	eventually.True(t, "no viewer", func() bool { return viewers() == 0 })
+	e.panel.Close() // a second call has no effect
 }
 
 func TestDifference(t *testing.T) {

@@ -11,15 +11,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
-// Login is another system that knows people, such as an OpenID provider; see
-// control/web/oidc.
+// Login signs users in through an identity provider. Package control/web/oidc implements it for
+// OpenID Connect.
 type Login interface {
-	// Name is what the button says.
+	// Name returns the text of the sign-in button.
 	Name() string
-	// Begin returns where the browser is sent, and what the panel keeps in a cookie until
-	// it comes back.
+	// Begin returns the URL to which the panel redirects the browser, and a state. The panel keeps
+	// the state in a cookie until the browser returns.
 	Begin(ctx context.Context) (address, state string, err error)
-	// End finds out who has come back, with which query, and what that person may do.
+	// End returns the name and the role of the user after the provider has redirected the browser
+	// back. query contains the parameters of that request.
 	End(ctx context.Context, query url.Values, state string) (name string, role Role, err error)
 }
 
@@ -31,8 +32,8 @@ const (
 type loginView struct {
 	Back   string
 	Tokens bool
-	Other  string // the name of the other system
-	Wrong  string // what went wrong
+	Other  string // the name of the identity provider
+	Wrong  string // the error message
 }
 
 func (p *Panel) loginPage(w http.ResponseWriter, r *http.Request) {
@@ -80,8 +81,8 @@ func (p *Panel) signOut(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, "/login", http.StatusSeeOther)
 }
 
-// beginLogin sends the browser to the other system. The cookie has to come back with
-// it from there, which a strict one would not.
+// beginLogin redirects the browser to the identity provider. The cookie uses SameSite=Lax, because
+// browsers do not send a strict cookie when the provider redirects them back.
 func (p *Panel) beginLogin(w http.ResponseWriter, r *http.Request) {
 	address, state, err := p.cfg.login.Begin(r.Context())
 	if err != nil {
@@ -92,8 +93,9 @@ func (p *Panel) beginLogin(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
-// endLogin lets somebody in whom the other system knows. The next page is asked for by
-// the panel's own: a cookie is not sent where another site has led.
+// endLogin signs in the user whom the identity provider has confirmed. It then lets a page of the
+// panel load the next page, because browsers do not send a strict cookie with a redirect from
+// another site.
 func (p *Panel) endLogin(w http.ResponseWriter, r *http.Request) {
 	if !p.limits.signIns.allow(remote(r)) {
 		p.tooMany(w, r)
@@ -103,8 +105,9 @@ func (p *Panel) endLogin(w http.ResponseWriter, r *http.Request) {
 	if cookie, err := r.Cookie(loginCookie); err == nil {
 		value = cookie.Value
 	}
+	p.keep(w, r, loginCookie, "", -time.Second, http.SameSiteLaxMode) // its secrets are for one sign-in
 	state, back, _ := strings.Cut(value, "|")
-	state, _ = url.QueryUnescape(state) // what is no state is refused below
+	state, _ = url.QueryUnescape(state) // End refuses an invalid state
 	back, _ = url.QueryUnescape(back)
 	name, role, err := p.cfg.login.End(r.Context(), r.URL.Query(), state)
 	r = withUser(r, user{name, role})

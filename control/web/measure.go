@@ -11,33 +11,34 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// sample is blue's part of new requests at a moment, from 0 to 1.
+// sample is blue's share of new requests at one time, from 0 to 1.
 type sample struct {
 	at               time.Time
-	wanted, measured float64 // NaN: not known
+	wanted, measured float64 // NaN: unknown
 }
 
 const (
-	// maxSamples bounds what is kept of a channel.
+	// maxSamples is the largest number of samples that are kept for a channel.
 	maxSamples = 600
-	// sampleEvery is the least time between two samples while the share stays.
+	// sampleEvery is the shortest time between two samples while the share does not change.
 	sampleEvery = 10 * time.Second
 )
 
-// measure keeps the samples of a channel while it is active.
+// measure contains the samples of a channel while it is active.
 type measure struct {
 	release string
 	all     []sample
+	history history
 }
 
-// take adds a sample if there is something new in it.
+// take adds a sample if the share has changed or the last sample is old enough.
 func (m *measure) take(now time.Time, b *view.Board, reports []sdk.Report) {
 	ch := b.Channel
 	if !ch.IsActive() {
-		return // the last release stays to be seen
+		return // the last release stays visible
 	}
 	if m.release != ch.Release.ID {
-		*m = measure{release: ch.Release.ID}
+		m.release, m.all = ch.Release.ID, nil
 	}
 	s := sample{at: now, wanted: gate.Part(ch.Share, sdk.Blue), measured: math.NaN()}
 	if rate := gate.Drawn(ch, reports); rate.Blue+rate.Green > 0 {
@@ -45,10 +46,11 @@ func (m *measure) take(now time.Time, b *view.Board, reports []sdk.Report) {
 	}
 	if n := len(m.all); n > 0 {
 		last := m.all[n-1]
-		if last.wanted == s.wanted && now.Sub(last.at) < sampleEvery {
+		first := math.IsNaN(last.measured) && !math.IsNaN(s.measured)
+		if last.wanted == s.wanted && !first && now.Sub(last.at) < sampleEvery {
 			return
 		}
-		if n > 1 && same(last, s) && same(m.all[n-2], s) { // a line needs its ends only
+		if n > 1 && same(last, s) && same(m.all[n-2], s) { // a horizontal line needs only its two ends
 			m.all = append(slices.Clone(m.all[:n-1]), s)
 			return
 		}
@@ -63,7 +65,7 @@ func same(a, b sample) bool {
 	return a.wanted == b.wanted && (a.measured == b.measured || math.IsNaN(a.measured) && math.IsNaN(b.measured))
 }
 
-// remember takes up what the history says of the release that runs.
+// remember adds the published shares of the running release from the channel's history.
 func (m *measure) remember(ch *sdk.Channel, entries []store.Entry) {
 	m.release = ch.Release.ID
 	for _, e := range entries {
@@ -78,5 +80,5 @@ func (m *measure) remember(ch *sdk.Channel, entries []store.Entry) {
 	}
 }
 
-// samples returns what is known, which later samples do not change.
+// samples returns a copy of the samples.
 func (m *measure) samples() []sample { return slices.Clip(m.all) }

@@ -3,22 +3,31 @@ package web
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
-// operation is something that takes longer than a request: it waits for processes.
+// operation is an action that outlives its HTTP request, because it waits for processes.
 type operation struct {
 	Channel  string
 	By       string
-	Revision int64 // that is undone to
+	Abort    bool      // the operation aborts the release
+	Move     *handMove // a step without a plan
+	Revision int64     // the target of an undo
 	Status   string
-	Text     string // what it does, or why it failed
+	Text     string // its current step, or why it failed
 	ended    time.Time
+	Number   int64 // unique in this panel
+	cancel   context.CancelCauseFunc
 }
+
+// isAbort reports whether the operation shifts all traffic away from a colour at once.
+func (o *operation) isAbort() bool { return o.Abort || o.Move != nil && o.Move.Kind == moveAbort }
 
 // The statuses of an [operation].
 const (
@@ -27,21 +36,28 @@ const (
 	opFailed  = "failed"
 )
 
-// errBusy is returned where an operation runs in the channel.
-var errBusy = errors.New("an operation is under way in the channel")
+var (
+	// errBusy is returned while another operation runs in the channel.
+	errBusy = errors.New("an operation is under way in the channel")
+	// errAborted ends an operation that an abort replaces.
+	errAborted = errors.New("an abort has ended the operation")
+	// errStopped ends a wait that an operator stops.
+	errStopped = errors.New("the wait was stopped")
+)
 
-// keepOperation is how long the end of an operation is shown.
+// keepOperation is how long the channel's page shows the end of an operation.
 const keepOperation = 10 * time.Minute
 
-// operations has the last one of each channel.
+// operations contains the last operation of each channel.
 type operations struct {
-	mu  sync.Mutex
-	all map[string]operation
+	mu   sync.Mutex
+	all  map[string]operation
+	last int64 // the last number
 }
 
 func newOperations() *operations { return &operations{all: map[string]operation{}} }
 
-// of is the operation to be shown of a channel; nil if there is none.
+// of returns the operation that the channel's page shows, or nil.
 func (o *operations) of(channel string) *operation {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -56,27 +72,59 @@ func (o *operations) of(channel string) *operation {
 	return &op
 }
 
+// set updates an operation, unless an abort has replaced it.
 func (o *operations) set(op operation) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.all[op.Channel] = op
+	if o.all[op.Channel].Number == op.Number {
+		o.all[op.Channel] = op
+	}
 }
 
-func (o *operations) start(op operation) bool {
+// start stores the operation as the current one of its channel. It returns false if another
+// operation runs there. An abort, however, ends and replaces any operation that is not an abort
+// itself.
+func (o *operations) start(op *operation) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.all[op.Channel].Status == opRunning {
-		return false
+	if now := o.all[op.Channel]; now.Status == opRunning {
+		if now.isAbort() || !op.isAbort() {
+			return false
+		}
+		now.cancel(errAborted)
 	}
-	o.all[op.Channel] = op
+	o.last++
+	op.Number = o.last
+	o.all[op.Channel] = *op
 	return true
 }
 
-// begin runs an operation in the background. It returns once that has published, is
-// over, or ctx ends: what is refused, is refused to who has asked.
+// MayStop reports whether an operator may stop the wait. An abort always runs to its end.
+func (o *operation) MayStop() bool { return o.Status == opRunning && !o.isAbort() }
+
+// stop ends the wait of an operation. The rules that the operation has published stay in force.
+func (o *operations) stop(channel string, number int64, by string) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	now, ok := o.all[channel]
+	if !ok || now.Number != number || !now.MayStop() {
+		return fmt.Errorf("stop: %w: the operation is over", run.ErrIllegal)
+	}
+	now.cancel(fmt.Errorf("%w by %s", errStopped, by))
+	return nil
+}
+
+// tellEvery is the time between two progress events of a waiting operation.
+const tellEvery = 2 * time.Second
+
+// begin runs an operation in the background. It returns when the operation has published, waits
+// for processes or has ended, and at the latest when ctx ends. The user thus sees at once if the
+// operation is refused.
 func (p *Panel) begin(ctx context.Context, op *operation, s *store.Store, do func(context.Context, *store.Store) error) error {
-	op.Status = opRunning
-	if !p.ops.start(*op) {
+	work, cancel := context.WithCancelCause(p.ctx)
+	op.Status, op.cancel = opRunning, cancel
+	if !p.ops.start(op) {
+		cancel(errBusy)
 		return errBusy
 	}
 	first := make(chan error, 1)
@@ -87,11 +135,13 @@ func (p *Panel) begin(ctx context.Context, op *operation, s *store.Store, do fun
 		}
 	}
 	p.work.Go(func() {
+		defer cancel(nil)
 		now := *op
-		err := do(p.ctx, s.With(store.WithObserver(func(e store.Event) {
+		err := do(work, s.With(store.WithProgress(tellEvery), store.WithObserver(func(e store.Event) {
 			now.Text = e.String()
 			p.ops.set(now)
-			if _, published := e.(store.Published); published {
+			switch e.(type) {
+			case store.Published, store.Waiting:
 				answer(nil)
 			}
 		})))

@@ -6,12 +6,14 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 type config struct {
 	poll     time.Duration
-	local    string // who uses a panel without tokens
+	local    string // the user of a panel without tokens
 	tokens   []Token
 	login    Login
 	secure   bool
@@ -20,11 +22,14 @@ type config struct {
 	messages func(context.Context) ([]Subscription, error)
 	jobs     func(context.Context) ([]view.Job, error)
 	traffic  func(context.Context) (Traffic, error)
+	loads    func(context.Context) (map[string]sdk.PerColor[ServiceLoad], error)
 	explain  func(context.Context, view.Question) ([]view.Explanation, error)
 	metrics  http.Handler
+	runs     bool         // the panel runs releases
+	runner   []run.Option // options of the runner
 }
 
-// DefaultPoll is how often documents and reports are read while somebody looks.
+// DefaultPoll is the time between two reads of documents and reports while a page is open.
 const DefaultPoll = time.Second
 
 func defaults() config {
@@ -38,57 +43,66 @@ type optionFunc func(*config)
 
 func (f optionFunc) apply(c *config) { f(c) }
 
-// WithPoll sets how often documents and reports are read while somebody looks; the
-// default is [DefaultPoll]. Reading takes a tenth of the time at most, whatever this says.
+// WithPoll sets the time between two reads of documents and reports while a page is open; the
+// default is [DefaultPoll]. The panel spends at most a tenth of its time on reading.
 func WithPoll(d time.Duration) Option { return optionFunc(func(c *config) { c.poll = d }) }
 
-// WithTokens lets people in who have one of the tokens, and nobody else.
+// WithTokens admits only users that have one of the tokens.
 func WithTokens(tokens ...Token) Option {
 	return optionFunc(func(c *config) { c.tokens = append(c.tokens, tokens...) })
 }
 
-// WithLogin lets people in who another system knows.
+// WithLogin admits users of an identity provider.
 func WithLogin(l Login) Option { return optionFunc(func(c *config) { c.login = l }) }
 
-// WithLocalUser names who uses a panel that has neither tokens nor a login.
+// WithLocalUser names the user of a panel that has neither tokens nor a login.
 func WithLocalUser(name string) Option { return optionFunc(func(c *config) { c.local = name }) }
 
-// WithSecureCookies says that people reach the panel by TLS although it does not speak
-// it itself: a proxy does.
+// WithSecureCookies marks cookies as secure. Use it if the panel is behind a proxy that terminates
+// TLS.
 func WithSecureCookies() Option { return optionFunc(func(c *config) { c.secure = true }) }
 
-// WithOrigins names where people reach the panel, as https://panel.example: forms
-// from there are taken. It is needed only behind a proxy that changes the Host header,
-// for browsers that do not say where a form comes from.
+// WithOrigins adds origins from which the panel accepts forms, such as https://panel.example. It
+// is needed only behind a proxy that changes the Host header, for browsers that do not send
+// Sec-Fetch-Site.
 func WithOrigins(origins ...string) Option {
 	return optionFunc(func(c *config) { c.origins = append(c.origins, origins...) })
 }
 
-// WithLogger sets where the panel logs, who did what above all; the default is
-// slog.Default.
+// WithLogger sets the logger for actions of users and errors; the default is slog.Default.
 func WithLogger(l *slog.Logger) Option { return optionFunc(func(c *config) { c.log = l }) }
 
-// WithMessages sets what tells of subscriptions, for the page of messages. It is called
-// for all viewers at once, every 5 s while somebody looks at that page.
+// WithMessages sets the function that returns the subscriptions for the page of messages. The
+// panel calls it in the background, once for all viewers, every 5 s while this page or that of a
+// channel is open. If it is slow, the panel calls it less often.
 func WithMessages(f func(context.Context) ([]Subscription, error)) Option {
 	return optionFunc(func(c *config) { c.messages = f })
 }
 
-// WithJobs sets what tells of jobs. It is called as that of [WithMessages].
+// WithJobs sets the function that returns the jobs. The panel calls it as often as that of
+// [WithMessages].
 func WithJobs(f func(context.Context) ([]view.Job, error)) Option {
 	return optionFunc(func(c *config) { c.jobs = f })
 }
 
-// WithTraffic sets what tells of calls. It is called as that of [WithMessages].
+// WithTraffic sets the function that returns the calls between services. The panel calls it as
+// often as that of [WithMessages].
 func WithTraffic(f func(context.Context) (Traffic, error)) Option {
 	return optionFunc(func(c *config) { c.traffic = f })
 }
 
-// WithExplain sets what explains calls, as [view.Explainer.Explain] does.
+// WithLoads sets the function that returns the measured loads by service, for the comparison of the
+// colours. Where it has no values, the comparison uses the agent reports. The panel calls it in the
+// background, every 5 s or more, while any channel is active.
+func WithLoads(f func(context.Context) (map[string]sdk.PerColor[ServiceLoad], error)) Option {
+	return optionFunc(func(c *config) { c.loads = f })
+}
+
+// WithExplain sets the function that explains calls, such as [view.Explainer.Explain].
 func WithExplain(f func(context.Context, view.Question) ([]view.Explanation, error)) Option {
 	return optionFunc(func(c *config) { c.explain = f })
 }
 
-// WithMetrics mounts a handler at /metrics. A token of any role opens it; on a panel
-// without tokens, everybody on this machine may read it.
+// WithMetrics serves h at /metrics. Every role may read it. On a panel without tokens and login,
+// every user of this machine may.
 func WithMetrics(h http.Handler) Option { return optionFunc(func(c *config) { c.metrics = h }) }

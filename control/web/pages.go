@@ -1,22 +1,25 @@
 package web
 
 import (
+	"context"
 	"html/template"
 	"net/http"
 	"net/url"
 	"slices"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
-// livePart is a page with parts that change by themselves.
+// livePart is the data of a page with live parts.
 type livePart struct {
 	Parts            map[string]template.HTML
 	Channel, Service string
+	May              bool // the user's role allows actions
 }
 
-// showLive writes a page that is kept up to date.
+// showLive writes a page with live updates.
 func (p *Panel) showLive(w http.ResponseWriter, r *http.Request, k key, s *snapshot, pg page) {
 	fragments, version := p.live.page(k, true, func() []fragment { return p.fragments(k, s) })
 	parts := make(map[string]template.HTML, len(fragments))
@@ -31,14 +34,14 @@ func (p *Panel) showLive(w http.ResponseWriter, r *http.Request, k key, s *snaps
 		q.Set("service", k.service)
 	}
 	pg.Live = "/live?" + q.Encode()
-	p.show(w, r, http.StatusOK, "page-"+k.page, livePart{parts, k.channel, k.service}, pg)
+	p.show(w, r, http.StatusOK, "page-"+k.page, livePart{parts, k.channel, k.service, k.role >= Operator}, pg)
 }
 
 func keyOf(r *http.Request, page string) key {
 	return key{page: page, lang: languageOf(r), role: userOf(r).role}
 }
 
-// livePage is the stream of a page's changes.
+// livePage streams the changes of a page.
 func (p *Panel) livePage(w http.ResponseWriter, r *http.Request) {
 	k := keyOf(r, r.FormValue("page"))
 	k.channel, k.service = r.FormValue("channel"), r.FormValue("service")
@@ -62,13 +65,22 @@ func (p *Panel) channelsPage(w http.ResponseWriter, r *http.Request) {
 	p.showLive(w, r, k, p.fresh(r.Context(), k, nil), page{Title: p.views[k.lang].say("channels.title"), Here: pageChannels})
 }
 
+// trafficFor is how long the page of a channel waits for the calls between services. Its buttons must
+// not wait for a slow Prometheus; the calls appear later by a live update.
+const trafficFor = 500 * time.Millisecond
+
 func (p *Panel) releasePage(w http.ResponseWriter, r *http.Request) {
 	k := keyOf(r, pageRelease)
 	k.channel, k.service = r.PathValue("channel"), r.PathValue("service")
 	s := p.fresh(r.Context(), k, func(s *snapshot) bool {
 		c := s.channel(k.channel)
-		return c == nil || (c.board != nil || c.problem != "") && s.traffic.ready()
+		return c == nil || c.board != nil || c.problem != ""
 	})
+	if !s.traffic.ready() {
+		ctx, cancel := context.WithTimeout(r.Context(), trafficFor)
+		defer cancel()
+		s = p.poller.get(ctx, func(s *snapshot) bool { return s.traffic.ready() })
+	}
 	if s.channel(k.channel) == nil {
 		if s.problem != "" {
 			p.failWith(w, r, http.StatusBadGateway, failure{Text: "error.nacos", Detail: s.problem})
@@ -90,13 +102,13 @@ func (p *Panel) factPage(name string) http.HandlerFunc {
 	}
 }
 
-// historyRow is a document of a channel's history.
+// historyRow is a document in the history of a channel.
 type historyRow struct {
 	view.Audited
 	Lines   []diffLine
 	Serves  string
 	Present bool
-	Undo    bool // it may be undone to
+	Undo    bool // the user may undo to this revision
 }
 
 // diffLine is a line of a comparison.

@@ -11,16 +11,17 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// allPages are those with something on them.
+// allPages lists the pages with content, and two that do not exist.
 var allPages = []string{
 	"/", "/channels/checkout", "/channels/checkout/services/order", "/channels/checkout/history", "/channels/checkout/say/abort",
 	"/messages", "/jobs", "/explain?channel=checkout", "/login", "/nothing", "/channels/nothing",
 }
 
-// full connects everything, with a name in all that comes from elsewhere.
+// full returns options for all data sources. Every name in their data is the argument name.
 func full(name string) []Option {
 	return []Option{
 		WithMessages(func(context.Context) ([]Subscription, error) {
@@ -57,10 +58,10 @@ var (
 	quoted = regexp.MustCompile(`="[^"]*"`)
 )
 
-// On no page in either language is anything that the policy forbids, and names from
-// elsewhere are text wherever they stand.
+// No page in either language contains anything that the content security policy forbids. Names
+// from outside the panel are always escaped.
 func TestPagesKeepTheirPolicy(t *testing.T) {
-	e := newEstate(t, full(hostile)...)
+	e := newTestPanel(t, full(hostile)...)
 	e.name = hostile
 	e.store = e.store.With(store.WithAuthor(hostile), store.WithNote(hostile))
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: hostile}); err != nil {
@@ -94,7 +95,7 @@ func TestPagesKeepTheirPolicy(t *testing.T) {
 }
 
 func TestNotConnected(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	for path, want := range map[string]string{
 		"/messages": "without RocketMQ", "/jobs": "without jobs", "/explain": "without a registry", "/channels/checkout": "without a source for calls",
 	} {
@@ -105,13 +106,13 @@ func TestNotConnected(t *testing.T) {
 }
 
 func TestOutage(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	b := e.browser()
 	b.get("/")
 	e.memory.SetError(errors.New("nacos: no route to host"))
-	wait(t, "the page to tell", func() bool { return strings.Contains(b.get("/"), "no route to host") })
+	eventually.True(t, "the page to tell", func() bool { return strings.Contains(b.get("/"), "no route to host") })
 	e.memory.SetError(nil)
-	wait(t, "the page to recover", func() bool { return strings.Contains(b.get("/"), "channel-checkout") })
+	eventually.True(t, "the page to recover", func() bool { return strings.Contains(b.get("/"), "channel-checkout") })
 }
 
 func TestInside(t *testing.T) {

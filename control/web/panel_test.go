@@ -11,14 +11,16 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 var buttons = regexp.MustCompile(`data-testid="say-([a-z-]+)"`)
 
-// The buttons are what the state machine takes, in every state of the release.
+// In every state of a release, the page has one button for each input that the state machine
+// accepts.
 func TestButtonsAreLegal(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	b := e.browser()
 	rec := e.begin(nil)
 	statuses := []run.Status{run.Running, run.Holding, run.Waiting, run.Paused, run.Failed, run.Aborting, run.Aborted}
@@ -38,6 +40,8 @@ func TestButtonsAreLegal(t *testing.T) {
 			for _, m := range buttons.FindAllStringSubmatch(b.get("/channels/checkout"), -1) {
 				got = append(got, m[1])
 			}
+			slices.Sort(got)
+			slices.Sort(want)
 			if !slices.Equal(got, want) {
 				t.Errorf("%s, %s: buttons %q, legal %q", step.Phase, status, got, want)
 			}
@@ -48,15 +52,15 @@ func TestButtonsAreLegal(t *testing.T) {
 	}
 }
 
-// What a role does not allow is not shown and not done.
+// The panel neither shows nor executes an action that the user's role does not allow.
 func TestRoles(t *testing.T) {
 	with, secrets := tokens(t)
-	e := newEstate(t, with, WithMetrics(http.NotFoundHandler()))
+	e := newTestPanel(t, with, WithMetrics(http.NotFoundHandler()))
 	rec := e.begin(func(s *run.State) { s.Status = run.Paused; s.Was = run.Running })
 	at := url.Values{"at": {fmt.Sprint(rec.Revision)}}
 	tests := []struct {
 		method, path string
-		want         map[Role]int // what is not there is as for the role below
+		want         map[Role]int // a missing role has the status of the role below it
 	}{
 		{"GET", "/", map[Role]int{Nobody: 303, Viewer: 200}},
 		{"GET", "/channels/checkout", map[Role]int{Nobody: 303, Viewer: 200}},
@@ -67,7 +71,7 @@ func TestRoles(t *testing.T) {
 		{"GET", "/channels/checkout/undo/1", map[Role]int{Nobody: 303, Viewer: 403, Admin: 409}},
 		{"POST", "/channels/checkout/override/none", map[Role]int{Nobody: 401, Viewer: 403, Admin: 409}},
 		{"POST", "/channels/checkout/undo/1", map[Role]int{Nobody: 401, Viewer: 403, Admin: 409}},
-		{"POST", "/channels/checkout/say/resume", map[Role]int{Nobody: 401, Viewer: 403, Operator: 303, Admin: 409}}, // the operator was faster
+		{"POST", "/channels/checkout/say/resume", map[Role]int{Nobody: 401, Viewer: 403, Operator: 303, Admin: 409}}, // already resumed
 	}
 	browsers := map[Role]*browser{Nobody: e.browser()}
 	for role, secret := range secrets {
@@ -81,7 +85,7 @@ func TestRoles(t *testing.T) {
 				want = status
 			}
 			if strings.HasPrefix(tt.path, "/live") && role > Nobody {
-				continue // it does not end
+				continue // the stream does not end
 			}
 			res, body := browsers[role].do(tt.method, tt.path, at)
 			if res.StatusCode != want {
@@ -115,9 +119,9 @@ func (b *browser) signIn(secret string) {
 
 func TestSignOut(t *testing.T) {
 	with, secrets := tokens(t)
-	e := newEstate(t, with)
+	e := newTestPanel(t, with)
 	b := e.browser()
-	if status, body := b.post("/login", url.Values{"token": {"bgp_x"}}); status != http.StatusForbidden || !strings.Contains(body, "Nobody has this token") {
+	if status, body := b.post("/login", url.Values{"token": {"bgp_x"}}); status != http.StatusForbidden || !strings.Contains(body, "The token is invalid") {
 		t.Errorf("wrong token: %d", status)
 	}
 	b.signIn(secrets[Viewer])
@@ -130,9 +134,9 @@ func TestSignOut(t *testing.T) {
 	}
 }
 
-// A form that another site sends does nothing, whatever the cookie says.
+// A form from another site has no effect, even with valid cookies.
 func TestForeignForms(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	rec := e.begin(nil)
 	form := url.Values{"at": {fmt.Sprint(rec.Revision)}}
 	for _, b := range []*browser{
@@ -147,24 +151,28 @@ func TestForeignForms(t *testing.T) {
 	}
 }
 
-// Without tokens only this machine is answered, by a name that is its own.
+// Without tokens, the panel answers only requests from this machine that use one of its local
+// names.
 func TestOnlyThisMachine(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	for header, value := range map[string]string{"Host": "panel.example", "X-Forwarded-For": "10.0.0.1", "Forwarded": "for=10.0.0.1"} {
 		res, _ := e.browser().with(header, value).do("GET", "/", nil)
 		if res.StatusCode != http.StatusForbidden {
 			t.Errorf("%s: %s is answered with %s", header, value, res.Status)
 		}
 	}
-	if res, _ := e.browser().with("Host", "localhost:8850").do("GET", "/", nil); res.StatusCode != http.StatusOK {
-		t.Errorf("localhost: %s", res.Status)
+	for _, host := range []string{"localhost:8850", "localhost", "127.0.0.1", "[::1]:8850", "[::1]"} {
+		if res, _ := e.browser().with("Host", host).do("GET", "/", nil); res.StatusCode != http.StatusOK {
+			t.Errorf("%s: %s", host, res.Status)
+		}
 	}
 }
 
-// Who decided on something else is refused, and told what has changed.
+// The panel refuses an action that is based on an older revision, and shows the changes since
+// then.
 func TestTwoOperators(t *testing.T) {
 	with, secrets := tokens(t)
-	e := newEstate(t, with)
+	e := newTestPanel(t, with)
 	rec := e.begin(func(s *run.State) { s.Status, s.At = run.Waiting, 2 })
 	one, two := e.browser(), e.browser()
 	one.signIn(secrets[Operator])
@@ -186,25 +194,47 @@ func TestTwoOperators(t *testing.T) {
 	}
 }
 
-func TestAbortIsTyped(t *testing.T) {
-	e := newEstate(t)
+// An abort needs only one click on its confirmation page, and acts before the panel answers.
+func TestAbortIsOneClick(t *testing.T) {
+	e := newTestPanel(t)
 	rec := e.begin(func(s *run.State) { s.At = 2 })
+	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
+		t.Fatal(err)
+	}
 	b := e.browser()
-	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "confirm": {"chekcout"}, "why": {"orders fail"}}
-	if status, body := b.post("/channels/checkout/say/abort", form); status != http.StatusUnprocessableEntity || !strings.Contains(body, `value="orders fail"`) {
-		t.Errorf("wrong word: %d\n%s", status, body)
+	if page := b.get("/channels/checkout/say/abort"); strings.Contains(page, " required") || !strings.Contains(page, " autofocus") {
+		t.Errorf("the page asks for more than a click\n%s", page)
 	}
-	form.Set("confirm", "checkout")
+	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "why": {"orders fail"}}
 	if status, body := b.post("/channels/checkout/say/abort", form); status != http.StatusSeeOther {
-		t.Fatalf("right word: %d\n%s", status, body)
+		t.Fatalf("%d\n%s", status, body)
 	}
-	if page := b.get("/channels/checkout"); !strings.Contains(page, "Everything goes to green") || !strings.Contains(page, "orders fail") {
+	// No process runs the release, so the panel has aborted it itself.
+	if doc, err := e.store.Document(t.Context(), "checkout"); err != nil || doc.Share.Blue != 0 {
+		t.Errorf("share %+v, %v; want none for blue", doc.Share, err)
+	}
+	if page := b.get("/channels/checkout"); !strings.Contains(page, "Abort by local") || !strings.Contains(page, "orders fail") {
 		t.Errorf("the page does not tell\n%s", page)
 	}
 }
 
+// The operator types the channel's name to give up a release, because nothing continues it later.
+func TestGiveUpIsTyped(t *testing.T) {
+	e := newTestPanel(t)
+	rec := e.begin(func(s *run.State) { s.Status = run.Aborted })
+	b := e.browser()
+	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "confirm": {"chekcout"}, "why": {"no fix"}}
+	if status, body := b.post("/channels/checkout/say/give-up", form); status != http.StatusUnprocessableEntity || !strings.Contains(body, `value="no fix"`) {
+		t.Errorf("wrong word: %d\n%s", status, body)
+	}
+	form.Set("confirm", "checkout")
+	if status, body := b.post("/channels/checkout/say/give-up", form); status != http.StatusSeeOther {
+		t.Errorf("right word: %d\n%s", status, body)
+	}
+}
+
 func TestOverride(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	rec := e.begin(nil)
 	steps := rec.Machine().Steps(rec.State)
 	at := slices.IndexFunc(steps, func(s plan.Step) bool { return s.Phase == plan.Ramping && len(s.Gates) > 0 })
@@ -221,7 +251,7 @@ func TestOverride(t *testing.T) {
 }
 
 func TestUndo(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
 	}
@@ -253,7 +283,7 @@ func TestUndo(t *testing.T) {
 	if err != nil || doc.Share.Blue != 1 || doc.Publish.By != "local" || !strings.Contains(doc.Publish.Note, "too early") {
 		t.Errorf("got %+v, %v", doc.Channel, err)
 	}
-	wait(t, "the page to say that it is done", func() bool {
+	eventually.True(t, "the page to say that it is done", func() bool {
 		return strings.Contains(b.get("/channels/checkout"), fmt.Sprintf("Undo to revision %d by local: done", before.Revision))
 	})
 }

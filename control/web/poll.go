@@ -16,11 +16,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// snapshot is what the poller has read in one round. It is immutable.
+// snapshot is the result of one round of the poller. It is immutable.
 type snapshot struct {
 	at       time.Time
 	began    time.Time
-	problem  string // why nothing could be read
+	problem  string // why the round failed
 	channels []*channel
 	broken   []string // documents that cannot be read
 	messages fact[[]Subscription]
@@ -28,27 +28,20 @@ type snapshot struct {
 	traffic  fact[Traffic]
 }
 
-// channel is a channel in a snapshot.
+// channel is the state of a channel in a snapshot.
 type channel struct {
 	doc     *sdk.Channel
-	release *run.Record // nil: there never was one
-	board   *view.Board // nil: idle, and nobody looks at it
+	release *run.Record // nil: the channel never had one
+	board   *view.Board // nil: the channel is idle and no page shows it
 	samples []sample
-	answers map[string]gate.Answer // of gates
-	problem string                 // why the rest could not be read
+	moments []moment
+	from    origin                 // source of the last moment
+	backlog backlogs               // of all services
+	answers map[string]gate.Answer // by gate
+	// unattended is set while no process runs the release.
+	unattended bool
+	problem    string // why the other fields could not be read
 }
-
-// fact is what a function of the configuration has said.
-type fact[T any] struct {
-	connected bool // there is such a function
-	known     bool // it was called
-	at        time.Time
-	value     T
-	problem   string
-}
-
-// ready reports whether there is no more to be known.
-func (f fact[T]) ready() bool { return !f.connected || f.known }
 
 func (s *snapshot) channel(name string) *channel {
 	i, ok := slices.BinarySearchFunc(s.channels, name, func(c *channel, name string) int { return cmp.Compare(c.doc.Name, name) })
@@ -59,43 +52,62 @@ func (s *snapshot) channel(name string) *channel {
 }
 
 const (
-	// restful is the time between two rounds while nobody looks.
+	// restful is the time between two rounds while no page is open.
 	restful = 15 * time.Second
-	// busiest is how many times longer than a round the pause after it is.
+	// busiest is the shortest pause after a round, as a multiple of the round's duration.
 	busiest = 9
-	// interest is how long somebody counts as looking who has asked for a page.
+	// interest is how long a page counts as open after its last request.
 	interest = 20 * time.Second
-	// askEvery is the least time between two calls of a function of the configuration:
-	// brokers and Prometheus are asked by it.
+	// askEvery is the shortest time between two calls of a function from the options.
 	askEvery = 5 * time.Second
 	// roundLimit bounds one round.
 	roundLimit = 30 * time.Second
 )
 
-// poller reads for everybody.
+// poller reads documents and reports for all viewers.
 type poller struct {
 	store *store.Store
 	cfg   config
 	kick  chan struct{}
 
-	watchers map[string]*view.Watcher // of the poller's goroutine
+	watchers map[string]*view.Watcher // used only by the poller's goroutine
 	measures map[string]*measure
+	backlogs backlogs
+	measured measuredLoads
+
+	messages *reader[[]Subscription]
+	jobs     *reader[[]view.Job]
+	traffic  *reader[Traffic]
+	loads    *reader[map[string]sdk.PerColor[ServiceLoad]]
+	work     sync.WaitGroup // calls of the readers
 
 	mu     sync.Mutex
 	last   *snapshot
 	news   chan struct{}        // closed with the next snapshot
-	wanted map[string]time.Time // page subject → until when somebody looks at it
+	wanted map[string]time.Time // end of the interest in a subject
 }
 
 func newPoller(s *store.Store, cfg config) *poller {
-	return &poller{
+	p := &poller{
 		store: s, cfg: cfg, kick: make(chan struct{}, 1), watchers: map[string]*view.Watcher{}, measures: map[string]*measure{},
 		last: &snapshot{}, news: make(chan struct{}), wanted: map[string]time.Time{},
 	}
+	p.messages, p.jobs, p.traffic = newReader(cfg.messages, p.wake), newReader(cfg.jobs, p.wake), newReader(cfg.traffic, p.wake)
+	p.loads = newReader(cfg.loads, p.wake)
+	return p
 }
 
-// run reads until ctx ends and hands each snapshot to look.
+// wake begins the next round now, or after the current one.
+func (p *poller) wake() {
+	select {
+	case p.kick <- struct{}{}:
+	default:
+	}
+}
+
+// run reads until ctx ends, and passes each snapshot to look.
 func (p *poller) run(ctx context.Context, look func(*snapshot)) {
+	defer p.work.Wait()
 	for {
 		s := p.round(ctx)
 		if ctx.Err() != nil {
@@ -129,7 +141,7 @@ func (p *poller) pace() time.Duration {
 	return restful
 }
 
-// want says that somebody looks at a subject for a while.
+// want makes the poller read a subject for the next interest period.
 func (p *poller) want(subject string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -142,19 +154,18 @@ func (p *poller) isWanted(subject string) bool {
 	return time.Now().Before(p.wanted[subject])
 }
 
-// get returns a snapshot that satisfies enough, of which the last one may be one. At
-// the end of ctx it returns the last one.
+// get returns the latest snapshot if it satisfies enough, and otherwise waits for one that does.
+// When ctx ends, it returns the latest snapshot.
 func (p *poller) get(ctx context.Context, enough func(*snapshot) bool) *snapshot {
-	for {
+	for asked := time.Now(); ; {
 		p.mu.Lock()
 		s, news := p.last, p.news
 		p.mu.Unlock()
 		if enough(s) {
 			return s
 		}
-		select {
-		case p.kick <- struct{}{}:
-		default:
+		if !s.began.After(asked) { // later rounds begin by themselves
+			p.wake()
 		}
 		select {
 		case <-ctx.Done():
@@ -164,29 +175,36 @@ func (p *poller) get(ctx context.Context, enough func(*snapshot) bool) *snapshot
 	}
 }
 
-// latest returns the last snapshot.
+// latest returns the newest snapshot.
 func (p *poller) latest() *snapshot {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.last
 }
 
-// since accepts a snapshot that was begun after a moment.
+// since returns a condition that accepts only snapshots of rounds that began after t.
 func since(t time.Time) func(*snapshot) bool {
 	return func(s *snapshot) bool { return s.began.After(t) }
 }
 
-// round reads everything that somebody wants to know.
+// round reads the data for all open pages.
 func (p *poller) round(ctx context.Context) *snapshot {
-	ctx, cancel := context.WithTimeout(ctx, roundLimit)
-	defer cancel()
 	s := &snapshot{began: time.Now()}
 	defer func() { s.at = time.Now() }()
+	s.messages = p.messages.latest(ctx, &p.work, p.isWanted(pageMessages))
+	s.jobs = p.jobs.latest(ctx, &p.work, p.isWanted(pageJobs))
+	s.traffic = p.traffic.latest(ctx, &p.work, p.isWanted(subjectTraffic))
+	p.backlogs = p.backlogs.update(s.messages)
+	background := ctx // calls of the readers outlast the round
+	ctx, cancel := context.WithTimeout(ctx, roundLimit)
+	defer cancel()
 	rules, err := p.store.Rules(ctx)
 	if err != nil {
 		s.problem = view.Line(err)
 		return s
 	}
+	isActive := slices.ContainsFunc(rules.Channels(), (*sdk.Channel).IsActive)
+	p.measured = recentLoads(p.loads.latest(background, &p.work, isActive), s.began)
 	for _, problem := range rules.Problems() {
 		s.broken = append(s.broken, view.Line(problem.Err))
 	}
@@ -199,14 +217,10 @@ func (p *poller) round(ctx context.Context) *snapshot {
 	slices.SortFunc(s.channels, func(a, b *channel) int { return cmp.Compare(a.doc.Name, b.doc.Name) })
 	maps.DeleteFunc(p.watchers, func(name string, _ *view.Watcher) bool { return !seen[name] })
 	maps.DeleteFunc(p.measures, func(name string, _ *measure) bool { return !seen[name] })
-	before := p.latest()
-	s.messages = ask(ctx, p, pageMessages, p.cfg.messages, before.messages)
-	s.jobs = ask(ctx, p, pageJobs, p.cfg.jobs, before.jobs)
-	s.traffic = ask(ctx, p, subjectTraffic, p.cfg.traffic, before.traffic)
 	return s
 }
 
-// channel looks closely where a release runs or somebody looks.
+// channel reads a channel. It reads the processes only during a release or for an open page.
 func (p *poller) channel(ctx context.Context, doc *sdk.Channel, reports func() ([]sdk.Report, error)) *channel {
 	c := &channel{doc: doc}
 	if !doc.IsActive() && !p.isWanted(subjectChannel+doc.Name) {
@@ -229,7 +243,8 @@ func (p *poller) channel(ctx context.Context, doc *sdk.Channel, reports func() (
 		c.problem = view.Line(err)
 		return c
 	}
-	c.doc, c.board, c.release = board.Channel, board, board.Release
+	c.doc, c.board, c.release, c.problem = board.Channel, board, board.Release, board.Unattended
+	c.unattended = p.isUnattended(ctx, c.release)
 	m := p.measures[doc.Name]
 	if m == nil {
 		m = &measure{}
@@ -239,25 +254,18 @@ func (p *poller) channel(ctx context.Context, doc *sdk.Channel, reports func() (
 		}
 	}
 	m.take(time.Now(), board, all)
-	c.samples = m.samples()
+	m.history.take(time.Now(), board.Channel, all, p.backlogs, p.measured)
+	c.samples, c.moments, c.backlog = m.samples(), slices.Clip(m.history.moments), p.backlogs
+	c.from = m.history.from
 	c.answers = answersOf(board.Release, board.Channel, all)
 	return c
 }
 
-// ask calls a function of the configuration if somebody wants to know and what it has
-// said before is old.
-func ask[T any](ctx context.Context, p *poller, subject string, f func(context.Context) (T, error), before fact[T]) (out fact[T]) {
-	out.connected = f != nil
-	if f == nil || !p.isWanted(subject) {
-		return out
+// isUnattended reports whether a release is not over and no process is known to run it.
+func (p *poller) isUnattended(ctx context.Context, rec *run.Record) bool {
+	if rec == nil || rec.State.Over() {
+		return false
 	}
-	if before.known && time.Since(before.at) < askEvery {
-		return before
-	}
-	var err error
-	out.known, out.at = true, time.Now()
-	if out.value, err = f(ctx); err != nil {
-		out.problem = view.Line(err)
-	}
-	return out
+	attended, err := run.NewRunner(p.store).HasRunner(ctx, rec)
+	return err == nil && !attended
 }

@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -15,7 +16,7 @@ func (v *views) release(k key, c *channel, s *snapshot, op *operation) []fragmen
 	parts := []fragment{
 		v.part("now", v.now(k, c, op)),
 		v.part("steps", v.steps(c.release)),
-		v.part("chart", v.chart(c)),
+		v.part("compare", v.compare(c, k.service)),
 		v.part("gates", gatesView{newGates(c), k.role >= Admin}),
 		v.part("converged", newConvergence(c)),
 		v.board(k, c),
@@ -25,8 +26,8 @@ func (v *views) release(k key, c *channel, s *snapshot, op *operation) []fragmen
 	return parts
 }
 
-// nowView is what is to be seen at first: which colour serves, what goes on, what may
-// be done.
+// nowView is the summary of a release: the serving colour, the current step and the possible
+// actions.
 type nowView struct {
 	Channel  string
 	Release  string
@@ -36,19 +37,22 @@ type nowView struct {
 	Why      string
 	Step, Of int
 	Next     string
-	Until    time.Time // the hold, if it goes on
+	Until    time.Time // end of the hold
 	Since    time.Time
 	Serves   string
 	Active   bool
 	Bar      []barPart
 	Colors   []colorView
 	Actions  []action
-	May      bool // the reader may do such things
+	Moves    []handMove // steps of a release without a plan
+	Begin    bool       // a release may begin
+	Blockers []blocker
+	May      bool // the user's role allows actions
 	Op       *operation
 	Problem  string
 }
 
-// barPart is a colour's part of a bar that is 1000 wide.
+// barPart is a colour's segment of a bar that is 1000 units wide.
 type barPart struct {
 	Color    sdk.Color
 	X, Width int
@@ -70,7 +74,7 @@ type action struct {
 	Input   run.Input
 	Channel string
 	At      int64
-	Direct  bool // harmless: done without a question
+	Direct  bool // harmless: needs no confirmation
 	Main    bool
 }
 
@@ -79,6 +83,10 @@ func (v *views) now(k key, c *channel, op *operation) nowView {
 	n := nowView{
 		Channel: ch.Name, Revision: ch.Revision, Status: "none", Line: v.say("release.now.none"), Active: ch.IsActive(),
 		Since: ch.Publish.At, May: k.role >= Operator, Op: op, Problem: c.problem, Serves: v.serves(ch), Bar: bar(ch),
+		Moves: movesOf(c, op), Begin: !ch.IsActive() && (c.release == nil || c.release.State.Over()),
+	}
+	if n.Blockers = blockers(c, time.Now()); c.unattended {
+		n.Problem = "" // it is a blocker
 	}
 	for _, color := range sdk.Colors {
 		n.Colors = append(n.Colors, newColorView(c, color))
@@ -88,7 +96,7 @@ func (v *views) now(k key, c *channel, op *operation) nowView {
 	case rec != nil && !rec.State.Over():
 		v.running(&n, rec)
 	case ch.IsActive():
-		n.Status, n.Release, n.Line = "by-hand", ch.Release.ID, v.say("release.now.by-hand", ch.Name)
+		n.Status, n.Release, n.Line = "by-hand", ch.Release.ID, v.say("release.now.by-hand")
 	case rec != nil:
 		n.Status, n.Release, n.Since = string(rec.State.Status), rec.Release(), rec.Since
 		n.Line = v.say("release.now." + n.Status)
@@ -110,10 +118,15 @@ func (v *views) running(n *nowView, rec *run.Record) {
 			n.Next = v.step(steps[st.At+1])
 		}
 	}
+	if st.Status == run.Waiting && rec.Step().Kind == plan.Person {
+		n.Line = v.say("release.now.person", v.step(rec.Step()))
+	}
 	if st.Status == run.Holding {
 		n.Until = rec.Since.Add(rec.Step().Hold)
 	}
-	for _, in := range rec.Legal() {
+	legal := rec.Legal()
+	slices.SortStableFunc(legal, func(a, b run.Input) int { return rank(a) - rank(b) })
+	for _, in := range legal {
 		n.Actions = append(n.Actions, action{
 			Input: in, Channel: rec.Channel, At: rec.Revision, Direct: in == run.Pause,
 			Main: in == run.Continue && st.Status == run.Waiting || in == run.Retry || in == run.Resume,
@@ -121,7 +134,15 @@ func (v *views) running(n *nowView, rec *run.Record) {
 	}
 }
 
-// oldCode is the colour that keeps the old code until the end.
+// rank sorts an abort first, so that its button is always in the same place.
+func rank(in run.Input) int {
+	if in == run.Abort {
+		return 0
+	}
+	return 1
+}
+
+// oldCode returns the colour that keeps the old code until the end.
 func oldCode(rec *run.Record) sdk.Color { return rec.First().Other() }
 
 func (v *views) serves(ch *sdk.Channel) string {
@@ -136,7 +157,7 @@ func (v *views) serves(ch *sdk.Channel) string {
 	return v.say("release.split", view.Percent(ch.Share, sdk.Blue), view.Percent(ch.Share, sdk.Green))
 }
 
-// bar divides 1000 by the share; a colour that has one is always to be seen.
+// bar divides 1000 units by the share. A colour with a share above 0 always has a visible part.
 func bar(ch *sdk.Channel) []barPart {
 	share := ch.Share
 	if !ch.IsActive() {
@@ -187,7 +208,7 @@ type phaseView struct {
 	Phase plan.Phase
 	Mark  string // done, current, ahead
 	Steps []stepView
-	Final bool // no way back from here
+	Final bool // there is no way back from here
 }
 
 type stepView struct {
@@ -224,10 +245,10 @@ func mark(i, at int) string {
 	return [...]string{"done", "current", "ahead"}[cmp.Compare(i, at)+1]
 }
 
-// logLines is how many changes of a release are shown.
+// logLines is the largest number of changes that the log shows.
 const logLines = 12
 
-// newLog is what was said of a release last, the newest first.
+// newLog returns the last changes of a release, newest first.
 func newLog(rec *run.Record) (last []run.Change) {
 	if rec == nil {
 		return nil

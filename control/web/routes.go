@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// routes has all pages.
+// routes returns the handler of all pages.
 func (p *Panel) routes() (http.Handler, error) {
 	static, err := fs.Sub(files, "static")
 	if err != nil {
@@ -37,6 +37,15 @@ func (p *Panel) routes() (http.Handler, error) {
 	handle("POST /channels/{channel}/override/{gate}", Admin, p.override)
 	handle("GET /channels/{channel}/undo/{revision}", Admin, p.askUndo)
 	handle("POST /channels/{channel}/undo/{revision}", Admin, p.undo)
+	handle("GET /create", Operator, p.askChannel)
+	handle("POST /create", Operator, p.saveChannel)
+	handle("GET /channels/{channel}/edit", Operator, p.askChannel)
+	handle("POST /channels/{channel}/edit", Operator, p.saveChannel)
+	handle("GET /channels/{channel}/begin", Operator, p.askBegin)
+	handle("POST /channels/{channel}/begin", Operator, p.beginRelease)
+	handle("POST /channels/{channel}/stop", Operator, p.stopWait)
+	handle("GET /channels/{channel}/move/{kind}", Operator, p.askMove)
+	handle("POST /channels/{channel}/move/{kind}", Operator, p.moveByHand)
 	handle("POST "+alertsPath, Operator, p.alerts)
 	if p.cfg.metrics != nil {
 		mux.Handle("GET /metrics", p.allow(Viewer, p.cfg.metrics.ServeHTTP))
@@ -49,10 +58,11 @@ func (p *Panel) routes() (http.Handler, error) {
 	return p.guarded(mux)
 }
 
-// patience bounds the time that a page takes, whatever Nacos does.
+// patience bounds the time to answer a request, also while Nacos is unavailable.
 const patience = 15 * time.Second
 
-// allow lets those in whose role is enough; others are asked to sign in.
+// allow admits users with at least the role least. It redirects users that are not signed in to
+// the sign-in page.
 func (p *Panel) allow(least Role, h http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		u := userOf(r)
@@ -78,8 +88,8 @@ func (p *Panel) allow(least Role, h http.HandlerFunc) http.Handler {
 	})
 }
 
-// again lets the browser ask once more by itself: it does not send the cookie where
-// somebody follows a link from elsewhere.
+// again makes the browser repeat the request, because browsers do not send the session cookie with
+// a link from another site.
 func (p *Panel) again(w http.ResponseWriter, r *http.Request) {
 	p.continueAt(w, inside(r.URL.RequestURI()))
 }
@@ -96,21 +106,22 @@ func (p *Panel) static(files http.Handler) http.Handler {
 	})
 }
 
-// page is what the layout is given.
+// page is the data of the layout.
 type page struct {
 	Title   string
-	Here    string // the entry of the navigation
+	Here    string // the selected entry of the navigation
 	Channel string
 	Main    template.HTML
-	Live    string // where the page's changes come from; "": it has none
+	Live    string // address of the live updates; "": there are none
 	User    string
 	Role    Role
 	Open    bool
 	Theme   string
-	Back    string // this page, to come back to
+	Back    string // address of this page, for links that return to it
 }
 
-// show writes a page: the template with its data, in the layout.
+// show writes a page. It renders the template name with data and inserts the result into the
+// layout.
 func (p *Panel) show(w http.ResponseWriter, r *http.Request, status int, name string, data any, pg page) {
 	v := p.views[languageOf(r)]
 	u := userOf(r)
@@ -122,18 +133,18 @@ func (p *Panel) show(w http.ResponseWriter, r *http.Request, status int, name st
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
-	_, _ = w.Write([]byte(v.render("layout", pg))) // the reader may be gone
+	_, _ = w.Write([]byte(v.render("layout", pg))) // the client may have disconnected
 }
 
-// failure is a page about what did not work.
+// failure is an error page.
 type failure struct {
 	Text   string
-	Detail string // in English, from where it happened
+	Detail string // the original error, in English
 	Since  []string
 	Back   string
 }
 
-// fail shows that something did not work.
+// fail writes an error page.
 func (p *Panel) fail(w http.ResponseWriter, r *http.Request, status int, text string) {
 	p.failWith(w, r, status, failure{Text: text})
 }
@@ -157,7 +168,7 @@ func themeOf(r *http.Request) string {
 
 const preferenceLife = 365 * 24 * time.Hour
 
-// preferences keeps language and theme in the browser.
+// preferences stores the language and the theme in cookies.
 func (p *Panel) preferences(w http.ResponseWriter, r *http.Request) {
 	for name, cookie := range map[string]string{"lang": languageCookie, "theme": themeCookie} {
 		if value := r.FormValue(name); value != "" && len(value) < 16 {
@@ -167,7 +178,8 @@ func (p *Panel) preferences(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, inside(r.FormValue("back")), http.StatusSeeOther)
 }
 
-// inside is a path of the panel, whatever a link says.
+// inside returns back if it is a path of the panel, and "/" otherwise. It prevents redirects to
+// other sites.
 func inside(back string) string {
 	u, err := url.Parse(back)
 	if err != nil || u.IsAbs() || u.Host != "" || !strings.HasPrefix(back, "/") || strings.HasPrefix(back, "//") || strings.Contains(back, `\`) {
@@ -176,11 +188,11 @@ func inside(back string) string {
 	return u.RequestURI()
 }
 
-// freshFor is how long a page waits for what was read just now.
+// freshFor is how long a page waits for new data.
 const freshFor = 5 * time.Second
 
-// fresh returns a snapshot in which a page finds what it needs, not much older than a
-// round.
+// fresh returns a snapshot with the data that the page needs, at most three poll intervals old.
+// After freshFor, it returns the latest snapshot.
 func (p *Panel) fresh(ctx context.Context, k key, enough func(*snapshot) bool) *snapshot {
 	for _, s := range k.subjects() {
 		p.poller.want(s)

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// user is who asks.
+// user is the sender of a request.
 type user struct {
 	name string
 	role Role
@@ -34,8 +34,8 @@ const (
 	maxSessions   = 10000
 )
 
-// sessions are those who have signed in, by the hash of what their cookie says. They
-// end with the panel.
+// sessions contains the signed-in users by the hash of their cookie. It is kept only in memory, so
+// users sign in again after a restart of the panel.
 type sessions struct {
 	mu  sync.Mutex
 	all map[[sha256.Size]byte]session
@@ -48,7 +48,8 @@ type session struct {
 
 func newSessions() *sessions { return &sessions{all: map[[sha256.Size]byte]session{}} }
 
-// begin returns what the cookie is to say; "" if there are too many.
+// begin starts a session and returns the value of its cookie. It returns "" if there are too many
+// sessions.
 func (s *sessions) begin(u user, now time.Time) string {
 	id := rand.Text()
 	s.mu.Lock()
@@ -81,10 +82,11 @@ func (s *sessions) expire(now time.Time) {
 	maps.DeleteFunc(s.all, func(_ [sha256.Size]byte, one session) bool { return !now.Before(one.until) })
 }
 
-// open reports whether the panel knows nobody, and so serves whoever is on this machine.
+// open reports whether the panel has neither tokens nor a login. It then serves every user of this
+// machine.
 func (p *Panel) open() bool { return len(p.cfg.tokens) == 0 && p.cfg.login == nil }
 
-// who finds out who asks.
+// who returns the user of a request.
 func (p *Panel) who(r *http.Request) user {
 	if p.open() {
 		return user{p.cfg.local, Admin}
@@ -99,7 +101,7 @@ func (p *Panel) who(r *http.Request) user {
 	return p.sessions.user(cookie.Value, time.Now())
 }
 
-// signIn gives a user a cookie.
+// signIn starts a session and sets its cookie. It returns false if there are too many sessions.
 func (p *Panel) signIn(w http.ResponseWriter, r *http.Request, u user) bool {
 	id := p.sessions.begin(u, time.Now())
 	if id == "" {
@@ -109,7 +111,7 @@ func (p *Panel) signIn(w http.ResponseWriter, r *http.Request, u user) bool {
 	return true
 }
 
-// keep leaves something in the browser; a negative life takes it away.
+// keep sets a cookie. A negative life deletes it.
 func (p *Panel) keep(w http.ResponseWriter, r *http.Request, name, value string, life time.Duration, site http.SameSite) {
 	http.SetCookie(w, &http.Cookie{ //nolint:gosec // Secure wherever the browser speaks TLS
 		Name: name, Value: value, Path: "/", MaxAge: int(life.Seconds()),

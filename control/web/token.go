@@ -11,15 +11,15 @@ import (
 	"strings"
 )
 
-// Role says what somebody may do. Each includes the ones before it.
+// Role is the permission of a user. Each role includes the ones before it.
 type Role int
 
 // The roles.
 const (
 	Nobody   Role = iota
-	Viewer        // sees everything
-	Operator      // moves releases: promote, pause, resume, retry, abort, give up; sends alerts
-	Admin         // undoes documents, overrides gates
+	Viewer        // reads all pages
+	Operator      // edits channels, begins and controls releases, sends alerts
+	Admin         // undoes changes, overrides gates, begins plans with commands
 )
 
 var roleNames = [...]string{"nobody", "viewer", "operator", "admin"}
@@ -32,10 +32,10 @@ func (r Role) String() string {
 	return roleNames[r]
 }
 
-// ErrToken is wrapped by the error for a line that is no token.
+// ErrToken is wrapped by the errors about invalid tokens.
 var ErrToken = errors.New("want NAME ROLE sha256:HASH, with viewer, operator or admin as the role")
 
-// ParseRole reads viewer, operator or admin.
+// ParseRole returns the role with the name viewer, operator or admin.
 func ParseRole(text string) (Role, error) {
 	for r := Viewer; r <= Admin; r++ {
 		if r.String() == text {
@@ -45,7 +45,7 @@ func ParseRole(text string) (Role, error) {
 	return Nobody, fmt.Errorf("%q is no role (want viewer, operator or admin)", text)
 }
 
-// Token lets somebody in. What it keeps of the secret does not reveal it.
+// Token admits a user. It keeps only a hash of the secret.
 type Token struct {
 	Name string
 	Role Role
@@ -54,7 +54,8 @@ type Token struct {
 
 const hashPrefix = "sha256:"
 
-// NewToken makes a token with a secret that is returned here and nowhere else.
+// NewToken returns a new token and its secret. The token keeps only a hash, so the secret cannot
+// be read later.
 func NewToken(name string, role Role) (t Token, secret string, err error) {
 	if name == "" || strings.ContainsAny(name, " \t\r\n#") || role < Viewer || role > Admin {
 		return t, "", fmt.Errorf("token %q: %w", name, ErrToken)
@@ -63,13 +64,13 @@ func NewToken(name string, role Role) (t Token, secret string, err error) {
 	return Token{Name: name, Role: role, hash: sha256.Sum256([]byte(secret))}, secret, nil
 }
 
-// String is the token's line in a file: name, role and hash.
+// String returns the token as a line of a token file: name, role and hash.
 func (t Token) String() string {
 	return t.Name + " " + t.Role.String() + " " + hashPrefix + hex.EncodeToString(t.hash[:])
 }
 
-// ParseTokens reads lines as [Token.String] writes them; empty ones and those that
-// begin with # are passed over. Secrets are long and random, so a plain hash keeps them.
+// ParseTokens reads lines in the format of [Token.String]. It skips empty lines and lines that
+// begin with #. Secrets are long and random, so a plain hash protects them.
 func ParseTokens(text string) ([]Token, error) {
 	var all []Token
 	names := map[string]bool{}
@@ -107,7 +108,7 @@ func parseToken(line string) (t Token, err error) {
 	return t, err
 }
 
-// holder is who has a secret. It takes the same time whoever that is.
+// holder returns the user with the secret. It compares in constant time.
 func holder(tokens []Token, secret string) (who user) {
 	hash := sha256.Sum256([]byte(secret))
 	for _, t := range tokens {

@@ -6,6 +6,8 @@ import (
 	"html/template"
 	"net/url"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // views are the templates in one language.
@@ -23,7 +25,7 @@ func loadViews() (map[string]*views, error) {
 		}
 		t, err := template.New(lang).Funcs(template.FuncMap{
 			"t": w.say, "moment": w.moment, "color": w.color, "path": url.PathEscape,
-			"rowid": rowID, "tab": newTab, "add": func(a, b int) int { return a + b },
+			"rowid": rowID, "tab": newTab, "move": w.move, "moveeffect": w.moveEffect, "step": w.step, "blocked": w.blocked, "both": func() []sdk.Color { return sdk.Colors[:] }, "add": func(a, b int) int { return a + b },
 		}).ParseFS(files, "templates/*.html")
 		if err != nil {
 			return nil, err
@@ -33,8 +35,8 @@ func loadViews() (map[string]*views, error) {
 	return all, nil
 }
 
-// render runs a template. What it is given fits it, as the tests show; if not, the
-// reader sees why.
+// render executes a template. Tests check that the data fits the templates. If it does not, the
+// page shows the error.
 func (v *views) render(name string, data any) template.HTML {
 	var b bytes.Buffer
 	if err := v.all.ExecuteTemplate(&b, name, data); err != nil {
@@ -43,22 +45,22 @@ func (v *views) render(name string, data any) template.HTML {
 	return template.HTML(b.String()) //nolint:gosec // html/template has escaped it
 }
 
-// part renders a fragment: a template of that name whose element has it as its id.
+// part renders the template name as a fragment. The root element of the template has the same id.
 func (v *views) part(name string, data any) fragment {
 	return fragment{id: name, html: v.render(name, data)}
 }
 
-// rowsMark stands for the rows while what is around them is rendered.
+// rowsMark is the placeholder for the rows while the rest of the fragment is rendered.
 const rowsMark = "<!-- rows -->"
 
-// list is what the template of a fragment with rows is given.
+// list is the data of a template with rows.
 type list struct {
 	Rows template.HTML
 	Data any
 }
 
-// table renders a fragment with rows, each by the template name-row. ids has the
-// elements' ids.
+// table renders a fragment with rows. It renders each row with the template name-row. id returns
+// the id of the row's element.
 func table[R any](v *views, name string, data any, rows []R, id func(R) string) fragment {
 	frame := v.render(name, list{Rows: rowsMark, Data: data})
 	f := fragment{id: name, frame: frame, rows: make([]fragment, len(rows))}
@@ -71,13 +73,13 @@ func table[R any](v *views, name string, data any, rows []R, id func(R) string) 
 	return f
 }
 
-// rowID is the id of the element about something with a name.
+// rowID returns the id of the HTML element for a named object.
 func rowID(kind, name string) string { return kind + "-" + url.PathEscape(name) }
 
-// tab is a page of a channel.
+// tab is the selected tab of a channel's page.
 type tab struct{ Channel, Tab string }
 
 func newTab(channel, name string) tab { return tab{channel, name} }
 
-// channelPath is a channel's page.
+// channelPath returns the path of a channel's page.
 func channelPath(channel string) string { return "/channels/" + url.PathEscape(channel) }

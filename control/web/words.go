@@ -18,13 +18,13 @@ import (
 //go:embed text templates static
 var files embed.FS
 
-// words are the texts of a language.
+// words contains the texts of one language.
 type words struct {
-	Lang  string // as HTML names it
+	Lang  string // language code for HTML
 	texts map[string]string
 }
 
-// languages are those that the panel speaks, the default first.
+// languages are the languages of the panel, with the default first.
 var (
 	languages = []string{"en", "zh"}
 	matcher   = language.NewMatcher([]language.Tag{language.English, language.Chinese})
@@ -44,7 +44,7 @@ func loadWords(lang string) (*words, error) {
 
 const languageCookie = "bluegreen_lang"
 
-// languageOf is what the reader has chosen, else what the browser prefers.
+// languageOf returns the language that the user has chosen, or the preferred one of the browser.
 func languageOf(r *http.Request) string {
 	chosen := ""
 	if c, err := r.Cookie(languageCookie); err == nil {
@@ -54,7 +54,7 @@ func languageOf(r *http.Request) string {
 	return languages[i]
 }
 
-// say returns a text of the language; one that is missing is its name.
+// say returns a text, formatted with args. It returns the name if the text is missing.
 func (w *words) say(name string, args ...any) string {
 	text, ok := w.texts[name]
 	if !ok {
@@ -68,7 +68,7 @@ func (w *words) say(name string, args ...any) string {
 
 func (w *words) color(c sdk.Color) string { return w.say("color." + c.String()) }
 
-// step says what a step does.
+// step describes a step.
 func (w *words) step(s plan.Step) string {
 	switch s.Kind {
 	case plan.Share:
@@ -83,7 +83,7 @@ func (w *words) step(s plan.Step) string {
 	return w.say("step."+string(s.Kind), w.color(s.Color))
 }
 
-// moment is a time for people: the browser shows it by the reader's clock.
+// moment renders a time in UTC. The browser converts it to the user's time zone.
 func (w *words) moment(t time.Time) template.HTML {
 	if t.IsZero() {
 		return "–"

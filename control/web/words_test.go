@@ -16,14 +16,14 @@ import (
 )
 
 var (
-	// named finds texts that are asked for by their name, in templates and in code.
+	// named matches the names of texts in templates and code.
 	named = regexp.MustCompile(`(?:\bt |say\(|fail\(w, r, [\w.]+, |showLogin\(w, r, [\w.]+, |Text: |Text, \w+ = |Text = )"([a-z]+(?:\.[a-z-]+)+)"`)
-	// made finds those whose name is put together.
+	// made matches the constant prefixes of names that the code composes.
 	made = regexp.MustCompile(`(?:printf "|say\(")([a-z.]+\.)(?:%s"|" ?\+)`)
 	verb = regexp.MustCompile(`%(?:\[\d\])?([sd])`)
 )
 
-// sources are the templates and the code of this package.
+// sources returns the templates and the code of this package.
 func sources(t *testing.T) string {
 	t.Helper()
 	var all strings.Builder
@@ -50,7 +50,7 @@ func load(t *testing.T, lang string) map[string]string {
 	return w.texts
 }
 
-// Both languages say all that the pages ask for, and nothing else.
+// Both languages have all texts that the pages use, and no others.
 func TestLanguagesAreComplete(t *testing.T) {
 	source := sources(t)
 	asked, prefixes := map[string]bool{}, []string(nil)
@@ -85,7 +85,7 @@ func TestLanguagesAreComplete(t *testing.T) {
 	}
 }
 
-// verbs are those of a text in a stable order.
+// verbs returns the format verbs of a text in sorted order.
 func verbs(text string) string {
 	var all []string
 	for _, m := range verb.FindAllStringSubmatch(text, -1) {
@@ -95,7 +95,7 @@ func verbs(text string) string {
 	return strings.Join(all, "")
 }
 
-// What the state machine, the plan and the store can say has a text.
+// Every value of the state machine, the plan and the store has a text.
 func TestEveryValueHasWords(t *testing.T) {
 	names := map[string]bool{}
 	add := func(prefix string, values ...string) {

@@ -12,29 +12,38 @@ import (
 	"time"
 )
 
-// grace is how long a command that was killed, or whose child keeps its output
-// open, is waited for.
+// grace is the time to wait for a command after it was killed, or after it has ended while a child
+// process keeps its output open.
 const grace = time.Second
 
-// Command is one call of a command line.
+// Command is one execution of a command line.
 type Command struct {
 	Line  string
-	Env   []string // added to that of this process, as "NAME=value"
+	Env   []string // added to the environment of this process, as "NAME=value"
 	Stdin []byte
-	// Out and Diag take the two outputs; nil drops one. If they are the same it is
-	// written by one goroutine at a time.
+	// Out and Diag receive the standard output and the standard error output; nil discards one. If
+	// both are the same writer, only one goroutine writes to it at a time.
 	Out, Diag io.Writer
+	// Grace is the time that the processes of the command have to end after ctx is done. Then they
+	// are killed. 0 kills them at once.
+	Grace time.Duration
 }
 
-// Run runs the command by sh and waits for its end. After ctx it is killed, and
-// the error is the context's cause.
+// Run runs the command with sh and waits until it ends. When ctx is done, Run ends the command with
+// all processes that it has started, and then returns the cause of the context. If the command ends
+// by itself, processes that it has started may continue to run.
 func (c Command) Run(ctx context.Context) error {
 	cmd := exec.CommandContext(ctx, "sh", "-c", c.Line)
+	inGroup(cmd)
 	cmd.Env = append(os.Environ(), c.Env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(c.Stdin), c.Out, c.Diag
-	cmd.WaitDelay = grace
+	cmd.WaitDelay = max(grace, c.Grace)
+	cmd.Cancel = func() error { return endGroup(cmd, c.Grace > 0) }
 	err := cmd.Run()
 	if ctx.Err() != nil {
+		if cmd.Process != nil {
+			killGroup(cmd)
+		}
 		err = context.Cause(ctx)
 	}
 	if err != nil {
@@ -43,11 +52,11 @@ func (c Command) Run(ctx context.Context) error {
 	return nil
 }
 
-// tail is how much of a command's output an error quotes.
+// tail is the number of bytes of a command's output that an error quotes.
 const tail = 400
 
-// Output runs the command and returns the end of both outputs, in which it usually
-// says what is wrong.
+// Output runs the command and returns the end of both outputs, which usually contains the reason
+// for a failure.
 func (c Command) Output(ctx context.Context) (string, error) {
 	var b Tail
 	c.Out, c.Diag = &b, &b
@@ -65,7 +74,7 @@ func (t *Tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// String is what was kept, without the space around it and on valid runes.
+// String returns the stored text, without surrounding space and invalid runes.
 func (t *Tail) String() string {
 	return strings.TrimSpace(strings.ToValidUTF8(string(t.end), ""))
 }

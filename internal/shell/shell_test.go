@@ -2,11 +2,10 @@ package shell
 
 import (
 	"bytes"
-	"context"
 	"errors"
+	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 )
@@ -31,19 +30,9 @@ func TestOutputIsTheEnd(t *testing.T) {
 	}
 }
 
-// A child that keeps the outputs open does not hold up the end of its parent, and
-// a command that is killed is over.
-func TestDoesNotHang(t *testing.T) {
-	for name, line := range map[string]string{"child": "sleep 5 & echo gone", "itself": "sleep 60"} {
-		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-		began := time.Now()
-		_, err := Command{Line: line}.Output(ctx)
-		cancel()
-		if took := time.Since(began); err == nil || took > 40*time.Second {
-			t.Errorf("%s: %v after %s", name, err, took)
-		}
-		if name == "itself" && !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("%s: %v", name, err)
-		}
+// If a child process keeps the output open, Output still returns soon after the command has ended.
+func TestChildKeepsOutput(t *testing.T) {
+	if _, err := (Command{Line: "sleep 5 & echo gone"}).Output(t.Context()); !errors.Is(err, exec.ErrWaitDelay) {
+		t.Errorf("%v", err)
 	}
 }

@@ -1,9 +1,9 @@
-// Package oidc lets people into the panel whom an OpenID provider knows, with the
-// authorization code flow and PKCE.
+// Package oidc signs users in to the panel through an OpenID Connect provider. It uses the
+// authorization code flow with PKCE.
 //
-// Decide which claim says what somebody may do: by default the provider's groups. The
-// provider is asked for its addresses and keys when somebody signs in first, so the
-// panel starts without it.
+// A claim determines the role of a user. By default, it is the user's groups: see [Config]. The
+// package reads the provider's addresses and keys at the first sign-in, so the panel also starts
+// while the provider is unavailable.
 package oidc
 
 import (
@@ -13,10 +13,11 @@ import (
 	"crypto/subtle"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -25,35 +26,38 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web"
 )
 
-// Config says which provider, and who may do what.
+// Config configures a [Provider].
 type Config struct {
 	Issuer       string // address of the provider
 	ClientID     string
 	ClientSecret string
-	URL          string // where people reach the panel; the provider sends them back to URL + /login/back
-	Name         string // of the provider, for the button; default: the issuer's host
-	// Claim has the values that Roles is about: a text or a list; default: groups.
+	// URL is the address of the panel for browsers. The provider redirects them to
+	// URL + /login/back.
+	URL  string
+	Name string // name of the provider on the sign-in button; default: the issuer's host
+	// Claim is the claim that Roles refers to. Its value is a string or a list. The default is
+	// groups.
 	Claim string
-	// Roles has the role of a value. Of several, the highest counts.
+	// Roles maps values of the claim to roles. If a user has several values, the highest role
+	// applies.
 	Roles map[string]web.Role
-	// Others is the role of whom the provider knows and Roles does not name.
+	// Others is the role of users without a value in Roles. It is also the lowest role of all
+	// other users.
 	Others web.Role
-	Scopes []string     // beside openid, profile and email
-	Client *http.Client // default: one with a limit of 10 s
+	Scopes []string     // in addition to openid, profile and email
+	Client *http.Client // default: one with a timeout of 10 s
 }
 
-// ErrRefused is wrapped by the error for who comes back without a proof.
+// ErrRefused is wrapped by the errors about sign-ins that the provider has not confirmed.
 var ErrRefused = errors.New("sign-in refused")
 
 // Provider implements [web.Login]. Create one with [New].
 type Provider struct {
-	cfg Config
-
-	mu       sync.Mutex
-	provider *oidc.Provider
+	cfg   Config
+	found atomic.Pointer[oidc.Provider] // nil until the provider responds once
 }
 
-// New returns a provider. It does not ask anybody yet.
+// New returns a provider. It sends no request yet.
 func New(cfg Config) (*Provider, error) {
 	issuer, err := url.Parse(cfg.Issuer)
 	back, backErr := url.Parse(cfg.URL)
@@ -77,19 +81,17 @@ func New(cfg Config) (*Provider, error) {
 // Name implements [web.Login].
 func (p *Provider) Name() string { return p.cfg.Name }
 
-// discover asks the provider for its addresses, once it answers.
+// discover returns the provider's addresses. It requests them until the provider responds once.
+// While the provider is unavailable, each sign-in waits only for its own request.
 func (p *Provider) discover(ctx context.Context) (*oidc.Provider, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.provider != nil {
-		return p.provider, nil
+	if found := p.found.Load(); found != nil {
+		return found, nil
 	}
-	// The provider keeps the context for later requests, so that of this one will not do.
-	found, err := oidc.NewProvider(oidc.ClientContext(context.WithoutCancel(ctx), p.cfg.Client), p.cfg.Issuer)
+	found, err := oidc.NewProvider(oidc.ClientContext(ctx, p.cfg.Client), p.cfg.Issuer)
 	if err != nil {
 		return nil, fmt.Errorf("oidc: %w", err)
 	}
-	p.provider = found
+	p.found.Store(found)
 	return found, nil
 }
 
@@ -100,8 +102,9 @@ func (p *Provider) oauth(from *oidc.Provider) *oauth2.Config {
 	}
 }
 
-// Begin implements [web.Login]. The state has three secrets: the answer has to name the
-// first, the token the second, and the third proves who has begun.
+// Begin implements [web.Login]. The state contains three secrets. The redirect back to the panel
+// must contain the first one, and the token the second one. The third one proves to the provider
+// that the same browser began the sign-in.
 func (p *Provider) Begin(ctx context.Context) (address, state string, err error) {
 	from, err := p.discover(ctx)
 	if err != nil {
@@ -142,16 +145,53 @@ func (p *Provider) End(ctx context.Context, query url.Values, state string) (nam
 	if err := proof.Claims(&claims); err != nil {
 		return "", web.Nobody, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
-	return nameOf(proof.Subject, claims), p.roleOf(claims), nil
+	name, role = nameOf(proof.Subject, claims), p.roleOf(claims)
+	if verifiedEmail(claims) != "" && claims[p.cfg.Claim] != nil {
+		return name, role, nil
+	}
+	more, err := userInfo(ctx, from, token, proof.Subject)
+	if err != nil && role == web.Nobody {
+		return "", web.Nobody, fmt.Errorf("%w: the token has no role, and %s does not say more: %w", ErrRefused, p.cfg.Name, err)
+	}
+	maps.Copy(more, claims) // the token is signed, so it wins
+	return nameOf(proof.Subject, more), p.roleOf(more), nil
 }
 
-// nameOf is what others will read: an address that the provider has verified, else the
-// subject, which nobody can choose.
-func nameOf(subject string, claims map[string]any) string {
-	if email, _ := claims["email"].(string); email != "" && claims["email_verified"] == true {
-		return email
+// userInfo returns the claims from the provider's UserInfo endpoint. Some providers keep the token
+// small and return groups and e-mail addresses only there. The result is never nil. It is empty if
+// the provider has no such endpoint.
+func userInfo(ctx context.Context, from *oidc.Provider, token *oauth2.Token, subject string) (map[string]any, error) {
+	claims := map[string]any{}
+	if from.UserInfoEndpoint() == "" {
+		return claims, nil
 	}
-	return subject
+	info, err := from.UserInfo(ctx, oauth2.StaticTokenSource(token))
+	if err != nil {
+		return claims, err
+	}
+	if info.Subject != subject {
+		return claims, errors.New("the UserInfo endpoint answers for another person")
+	}
+	if err := info.Claims(&claims); err != nil {
+		return map[string]any{}, err
+	}
+	return claims, nil
+}
+
+// nameOf returns the name of the user in the panel: the e-mail address if the provider has
+// verified it, otherwise the subject. Users cannot choose their subject.
+func nameOf(subject string, claims map[string]any) string {
+	return cmp.Or(verifiedEmail(claims), subject)
+}
+
+// verifiedEmail returns the e-mail address that the provider has verified, or "". Some providers
+// send email_verified as a string.
+func verifiedEmail(claims map[string]any) string {
+	if verified := claims["email_verified"]; verified != true && verified != "true" {
+		return ""
+	}
+	email, _ := claims["email"].(string)
+	return email
 }
 
 func (p *Provider) roleOf(claims map[string]any) web.Role {

@@ -1,6 +1,7 @@
 package oidc
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/sha256"
@@ -14,7 +15,9 @@ import (
 	"net/http/cookiejar"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,18 +26,20 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// provider is an OpenID provider that lets everybody in at once.
+// provider is an OpenID Connect provider that accepts each sign-in at once.
 type provider struct {
 	*oidctest.Server
 	t      *testing.T
 	key    *rsa.PrivateKey
 	server *httptest.Server
-	claims map[string]any // of who signs in
-	asked  url.Values     // of the last one
+	claims map[string]any // in the signed token
+	info   map[string]any // at the UserInfo endpoint; nil: there is none
+	asked  url.Values     // parameters of the last authorization request
 }
 
 func newProvider(t *testing.T) *provider {
@@ -50,9 +55,17 @@ func newProvider(t *testing.T) *provider {
 	return p
 }
 
-// ServeHTTP adds to what is tested against how people sign in.
+// ServeHTTP adds the endpoints for the sign-in to those of the test server.
 func (p *provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.URL.Path {
+	case "/.well-known/openid-configuration":
+		p.discovery(w, r)
+	case "/userinfo":
+		if r.Header.Get("Authorization") != "Bearer a" {
+			http.Error(w, "no token", http.StatusUnauthorized)
+			return
+		}
+		_ = json.NewEncoder(w).Encode(p.info)
 	case "/auth":
 		p.asked = r.URL.Query()
 		http.Redirect(w, r, p.asked.Get("redirect_uri")+"?"+url.Values{"code": {"c"}, "state": {p.asked.Get("state")}}.Encode(), http.StatusFound)
@@ -77,7 +90,22 @@ func (p *provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// panel serves a panel whose people the provider knows.
+// discovery adds the UserInfo endpoint to the server's own document.
+func (p *provider) discovery(w http.ResponseWriter, r *http.Request) {
+	answer := httptest.NewRecorder()
+	p.Server.ServeHTTP(answer, r)
+	document := map[string]any{}
+	if err := json.Unmarshal(answer.Body.Bytes(), &document); err != nil {
+		p.t.Error(err)
+	}
+	if p.info != nil {
+		document["userinfo_endpoint"] = p.server.URL + "/userinfo"
+	}
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(document)
+}
+
+// panel serves a panel with a login through the provider.
 func (p *provider) panel(t *testing.T) (address string, client *http.Client) {
 	t.Helper()
 	var handler http.Handler
@@ -121,12 +149,25 @@ func get(t *testing.T, client *http.Client, address string) (status int, page st
 	return res.StatusCode, string(body)
 }
 
+// cookies returns the names of the cookies that the browser has for an address.
+func cookies(t *testing.T, client *http.Client, address string) (names []string) {
+	t.Helper()
+	to, err := url.Parse(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range client.Jar.Cookies(to) {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
 func TestSignIn(t *testing.T) {
 	tests := []struct {
 		name   string
 		claims map[string]any
 		status int
-		want   string // on the panel, or why not
+		want   string // text on the page
 	}{
 		{"a group with a role", map[string]any{"groups": []string{"all", "release"}, "email": "ann@example.com", "email_verified": true}, 200, `title="may move releases" data-testid="user">ann@example.com<`},
 		{"the highest role", map[string]any{"groups": []string{"platform", "release"}}, 200, `title="may do everything" data-testid="user">4711<`},
@@ -148,6 +189,9 @@ func TestSignIn(t *testing.T) {
 			if status != tt.status {
 				t.Errorf("status %d, want %d\n%s", status, tt.status, page)
 			}
+			if left := cookies(t, client, address); slices.Contains(left, "bluegreen_login") {
+				t.Errorf("the secrets of the sign-in stay in the browser: %q", left)
+			}
 			if status == http.StatusOK {
 				if !strings.Contains(page, `content="0;url=/jobs"`) {
 					t.Errorf("want to be sent to the page from before\n%s", page)
@@ -161,13 +205,89 @@ func TestSignIn(t *testing.T) {
 	}
 }
 
-// An answer that nobody in this browser has asked for is refused.
+// Some providers return groups and e-mail addresses only at their UserInfo endpoint.
+func TestUserInfo(t *testing.T) {
+	person := func(more map[string]any) map[string]any {
+		info := map[string]any{"sub": "4711"}
+		maps.Copy(info, more)
+		return info
+	}
+	for _, tt := range []struct {
+		name         string
+		claims, info map[string]any
+		status       int
+		want         string
+	}{
+		{"groups and address", nil, person(map[string]any{"groups": []string{"release"}, "email": "ann@example.com", "email_verified": "true"}),
+			200, `title="may move releases" data-testid="user">ann@example.com<`},
+		{"the token wins", map[string]any{"groups": "release"}, person(map[string]any{"groups": "platform"}), 200, `title="may move releases"`},
+		{"another person", nil, map[string]any{"sub": "1", "groups": "release"}, 403, "another person"},
+		{"another person, but the token has a role", map[string]any{"groups": "release"}, map[string]any{"sub": "1", "groups": "platform"},
+			200, `title="may move releases" data-testid="user">4711<`},
+		{"no group there either", nil, person(nil), 403, "have no role here"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			p := newProvider(t)
+			p.claims, p.info = tt.claims, tt.info
+			address, client := p.panel(t)
+			status, page := get(t, client, address+"/login/with?back=/jobs")
+			if status != tt.status {
+				t.Errorf("status %d, want %d\n%s", status, tt.status, page)
+			}
+			if status == http.StatusOK {
+				_, page = get(t, client, address+"/jobs")
+			}
+			if !strings.Contains(page, tt.want) {
+				t.Errorf("want %q in\n%s", tt.want, page)
+			}
+		})
+	}
+}
+
+// The panel refuses a redirect from the provider if the sign-in did not begin in this browser.
 func TestForeignAnswer(t *testing.T) {
 	p := newProvider(t)
 	p.claims = map[string]any{"groups": "release"}
 	address, client := p.panel(t)
 	if status, page := get(t, client, address+"/login/back?code=c&state=s"); status != http.StatusForbidden || !strings.Contains(page, "not begun in this browser") {
 		t.Errorf("status %d\n%s", status, page)
+	}
+}
+
+// silent is a connection to a provider that never responds.
+type silent struct{ requests atomic.Int64 }
+
+// RoundTrip implements [http.RoundTripper].
+func (s *silent) RoundTrip(r *http.Request) (*http.Response, error) {
+	s.requests.Add(1)
+	<-r.Context().Done()
+	return nil, r.Context().Err()
+}
+
+// While the provider does not respond, a sign-in does not wait for the others. It ends when its
+// browser disconnects.
+func TestSignInsDoNotQueue(t *testing.T) {
+	connection := &silent{}
+	p, err := New(Config{Issuer: "https://id.example", ClientID: "panel", URL: "https://release.example", Others: web.Viewer, Client: &http.Client{Transport: connection}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, disconnect := context.WithCancel(t.Context())
+	defer disconnect()
+	const browsers = 3
+	ended := make(chan error, browsers)
+	for range browsers {
+		go func() {
+			_, _, err := p.Begin(ctx)
+			ended <- err
+		}()
+	}
+	eventually.True(t, "a request for each sign-in", func() bool { return connection.requests.Load() == browsers })
+	disconnect()
+	for range browsers {
+		if err := eventually.Received(t, "the end of a sign-in", ended); !errors.Is(err, context.Canceled) {
+			t.Errorf("got %v", err)
+		}
 	}
 }
 

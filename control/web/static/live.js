@@ -1,5 +1,5 @@
-// Everything works without this file; with it pages are live, times are the reader's
-// and lists can be filtered.
+// Pages also work without this script. It adds live updates, times in the user's time zone,
+// filters for lists and sliders that move with their number fields.
 (() => {
   "use strict";
   const body = document.body;
@@ -7,7 +7,7 @@
   const clock = new Intl.DateTimeFormat(language, { dateStyle: "short", timeStyle: "medium" });
   const short = new Intl.DateTimeFormat(language, { timeStyle: "medium" });
 
-  // Times by the reader's clock; those of today without the day.
+  // times converts times to the user's time zone. It omits the date of today's times.
   const times = (root) => {
     const today = new Date().toDateString();
     for (const t of root.querySelectorAll("time[datetime]")) {
@@ -17,7 +17,7 @@
     }
   };
 
-  // Time that is left, once a second.
+  // countdown updates the remaining times. It runs every second.
   const countdown = () => {
     for (const e of document.querySelectorAll("[data-until]")) {
       const t = e.querySelector("time");
@@ -40,8 +40,8 @@
   };
   const filters = () => document.querySelectorAll("input[data-filter]").forEach(filter);
 
-  // A part takes the place of the element with its id; what the reader has done to it
-  // stays.
+  // replace replaces the element that has the same id as the part. It keeps the user's input, the
+  // focus and the scroll position.
   const replace = (part) => {
     const old = document.getElementById(part.id);
     if (!old) return;
@@ -64,7 +64,8 @@
     }
   };
 
-  // Who is refused may have to sign in again: the page itself leads there.
+  // again reconnects after the server has refused the stream. If the user has to sign in again, the
+  // request for the page is redirected, and the browser follows the redirect.
   const again = async (address) => {
     const page = await fetch(location.href).catch(() => undefined);
     if (page?.redirected) location.assign(page.url);
@@ -92,11 +93,15 @@
     addEventListener("pageshow", (event) => { if (event.persisted) location.reload(); }, { once: true });
   };
 
+  // pair copies the value of a slider to its number field, and the other way round.
+  const pair = (input) => { document.getElementById(input.dataset.pair).value = input.value; };
+
   times(document);
   countdown();
   setInterval(countdown, 1000);
   document.addEventListener("input", (event) => {
     if (event.target.matches("input[data-filter]")) filter(event.target);
+    if (event.target.matches("input[data-pair]")) pair(event.target);
   });
   if (body.dataset.live) follow(body.dataset.live);
 })();

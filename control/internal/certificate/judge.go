@@ -1,0 +1,192 @@
+// Package certificate decides whether a colour is drained: whether any process of it still has
+// work, or may get some. Its functions use only their arguments, and no clock.
+package certificate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Blockers of a certificate, in addition to those of package fleet.
+const (
+	Started    fleet.Kind = "started"    // has started work of the colour since the last check
+	Undrained  fleet.Kind = "undrained"  // has consumer groups or jobs that run, or may run
+	Silent     fleet.Kind = "silent"     // has consumer groups or jobs, but does not report their state
+	Unreported fleet.Kind = "unreported" // the registry has instances without a process that reports
+	// Unregistered means that processes of the service report, but the registry does not list any
+	// of its instances.
+	Unregistered fleet.Kind = "unregistered"
+)
+
+// Check returns the blockers of a certificate: the reasons why a process of the colour may still
+// have work, or may get some.
+//
+// The certificate needs all of this:
+//
+//   - No process is missing, and all processes follow the document, in which the colour is out.
+//     This holds for the colour's own processes and for those that may still call them.
+//   - No process has work of the colour in flight.
+//   - The colour's own processes have started nothing since before. They have handed over their
+//     consumer groups and jobs at revision out, at which the colour left, or later.
+func Check(r *fleet.Roster, doc fleet.Document, color sdk.Color, out int64, before map[string]Counts, need func(string, sdk.Color) int) []fleet.Blocker {
+	own := fleet.OfColor(doc.Channel, color)
+	blockers := append(r.Unconverged(doc, need), r.InFlight(doc.Name, color)...)
+	blockers = append(blockers, StartedSince(r, doc.Name, color, before, own)...)
+	present, _ := r.Present()
+	for _, m := range present {
+		if own(m.Report.Identity) {
+			blockers = append(blockers, OpenWork(&m.Report, doc.Name, out)...)
+		}
+	}
+	blockers = append(blockers, WithoutInstances(r, doc.Channel)...)
+	return append(blockers, WithoutReports(r, doc.Channel, color)...)
+}
+
+// OpenWork returns the blockers from the consumer groups and jobs of a process. A process without
+// such adapters has none.
+func OpenWork(rep *sdk.Report, channel string, out int64) (blockers []fleet.Blocker) {
+	ch, _ := rep.Of(channel)
+	reported := map[string]bool{}
+	for _, w := range ch.Work {
+		reported[w.Kind] = true
+		if text := unfinished(w, out); text != "" {
+			blockers = append(blockers, fleet.Blocker{Kind: Undrained, Process: rep.Identity, Detail: text})
+		}
+	}
+	for _, kind := range rep.Caps {
+		if (kind == sdk.KindMQ || kind == sdk.KindJob) && !reported[kind] {
+			blockers = append(blockers, fleet.Blocker{Kind: Silent, Process: rep.Identity, Detail: kind})
+		}
+	}
+	return blockers
+}
+
+// unfinished describes the open work of a consumer group or job, or returns "" if there is none.
+func unfinished(w sdk.Work, out int64) string {
+	var parts []string
+	if !w.Drained {
+		parts = append(parts, "not handed over")
+	}
+	if w.Running != 0 {
+		parts = append(parts, fmt.Sprintf("%d running", w.Running))
+	}
+	if w.Pending != 0 {
+		parts = append(parts, fmt.Sprintf("%d not confirmed", w.Pending))
+	}
+	if w.Revision < out {
+		parts = append(parts, fmt.Sprintf("follows revision %d, not %d", w.Revision, out))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return strings.TrimSpace(w.Kind+" "+w.Name) + ": " + strings.Join(parts, ", ")
+}
+
+// Counts has the amount of work that a process has started since its own start.
+type Counts struct {
+	Requests int64
+	Work     map[string]int64 // messages and job shards, by kind
+}
+
+func countsOf(rep *sdk.Report, channel string, color sdk.Color) Counts {
+	ch, _ := rep.Of(channel)
+	c := Counts{Requests: ch.Starts.Of(color), Work: map[string]int64{}}
+	if rep.Identity.Color == color {
+		for _, w := range ch.Work {
+			c.Work[w.Kind] += w.Starts
+		}
+	}
+	return c
+}
+
+// since describes the work that was started after before, or returns "" if there is none.
+func (c Counts) since(before Counts, color sdk.Color) string {
+	var parts []string
+	if n := c.Requests - before.Requests; n > 0 {
+		parts = append(parts, fmt.Sprintf("%d %s requests", n, color))
+	}
+	for _, kind := range slices.Sorted(maps.Keys(c.Work)) {
+		if n := c.Work[kind] - before.Work[kind]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, plural(kind)))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+func plural(kind string) string {
+	switch kind {
+	case sdk.KindMQ:
+		return "messages"
+	case sdk.KindJob:
+		return "job items"
+	}
+	return kind + " items"
+}
+
+// Count returns the start counters of the colour by boot id, for the processes that match.
+func Count(r *fleet.Roster, channel string, color sdk.Color, match func(sdk.Identity) bool) map[string]Counts {
+	all := map[string]Counts{}
+	present, _ := r.Present()
+	for _, m := range present {
+		if match(m.Report.Identity) {
+			all[m.Report.Identity.Boot] = countsOf(&m.Report, channel, color)
+		}
+	}
+	return all
+}
+
+// StartedSince returns the processes that have started work since the counters were read. It also
+// returns new processes, because their earlier work is unknown.
+func StartedSince(r *fleet.Roster, channel string, color sdk.Color, before map[string]Counts, match func(sdk.Identity) bool) (blockers []fleet.Blocker) {
+	present, _ := r.Present()
+	for _, m := range present {
+		if !match(m.Report.Identity) {
+			continue
+		}
+		was, known := before[m.Report.Identity.Boot]
+		text := countsOf(&m.Report, channel, color).since(was, color)
+		switch is, _ := m.Report.Of(channel); {
+		case !known:
+			text = "a new process"
+		case text != "":
+			text += " since"
+		case is.Starts.Of(color) < was.Requests:
+			text = "its counters went back"
+		}
+		if text != "" {
+			blockers = append(blockers, fleet.Blocker{Kind: Started, Process: m.Report.Identity, Detail: text})
+		}
+	}
+	return blockers
+}
+
+// Recheck returns the reasons to revoke a certificate: processes of the colour that have started
+// work since the certificate, have work in flight, or run consumer groups or jobs again. before
+// has the counters of the certificate. A process that was restarted must not have started any
+// work.
+func Recheck(ch *sdk.Channel, color sdk.Color, before map[string]Counts, reports []sdk.Report) (blockers []fleet.Blocker) {
+	own := fleet.OfColor(ch, color)
+	for i := range reports {
+		rep := &reports[i]
+		if !own(rep.Identity) {
+			continue
+		}
+		is, _ := rep.Of(ch.Name)
+		if text := countsOf(rep, ch.Name, color).since(before[rep.Identity.Boot], color); text != "" {
+			blockers = append(blockers, fleet.Blocker{Kind: Started, Process: rep.Identity, Detail: text + " since the certificate"})
+		} else if n := is.InFlight.Of(color); n != 0 {
+			blockers = append(blockers, fleet.Blocker{Kind: fleet.Busy, Process: rep.Identity, Detail: fmt.Sprintf("%d %s requests in flight", n, color)})
+		}
+		for _, w := range is.Work {
+			if text := unfinished(w, 0); text != "" {
+				blockers = append(blockers, fleet.Blocker{Kind: Undrained, Process: rep.Identity, Detail: text})
+			}
+		}
+	}
+	return blockers
+}

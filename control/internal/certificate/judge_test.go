@@ -1,0 +1,277 @@
+package certificate
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// truth is the real state of a process and its report.
+type truth struct {
+	rep     sdk.Report
+	before  sdk.Report // the report at the start of the quiet time
+	known   bool       // the process existed at the start of the quiet time
+	listed  bool
+	excused bool
+}
+
+// estates draws a cluster and a document with blue out. Each process may have any fault, and the
+// clocks differ by minutes.
+func estates(t *rapid.T, doc fleet.Document) []truth {
+	var all []truth
+	sound := rapid.Bool().Draw(t, "all is well")
+	for i := range rapid.IntRange(1, 6).Draw(t, "processes") {
+		skew := time.Duration(rapid.Int64Range(-5*60, 5*60).Draw(t, "skew")) * time.Second
+		// Most processes have no fault, so that some certificates are given.
+		wrong := func(what string) bool { return !sound && rapid.IntRange(0, 24).Draw(t, what) == 0 }
+		id := sdk.Identity{
+			Service: rapid.SampledFrom([]string{"order", "payment", "gateway"}).Draw(t, "service"),
+			Color:   rapid.SampledFrom([]sdk.Color{sdk.Blue, sdk.Green}).Draw(t, "color"),
+			Host:    fmt.Sprint("h", i), Boot: fmt.Sprint("b", i), Start: time.Unix(1e9, 0).Add(skew),
+		}
+		if i < 2 && sound { // the services that take over
+			id.Service, id.Color = []string{"order", "payment"}[i], sdk.Green
+		}
+		ch := sdk.ChannelReport{Channel: doc.Name, Revision: doc.Revision, Hash: doc.Hash, Converged: doc.Revision, Starts: sdk.Both[int64](7)}
+		if wrong("stuck") {
+			ch.Revision, ch.Converged = doc.Revision-1, doc.Revision-1
+		}
+		if wrong("blind") {
+			ch.Converged, ch.Blind = doc.Revision-1, []string{"order/green"}
+		}
+		if wrong("other document") {
+			ch.Hash = "other"
+		}
+		tr := truth{known: !wrong("new"), listed: !wrong("gone"), excused: wrong("excused")}
+		tr.rep = sdk.Report{Identity: id, Seq: 3, At: id.Start.Add(time.Hour), Origin: sdk.FromSource, Leaving: wrong("leaving")}
+		for _, kind := range []string{sdk.KindMQ, sdk.KindJob} {
+			if rapid.Bool().Draw(t, "declares "+kind) {
+				tr.rep.Caps = append(tr.rep.Caps, kind)
+				if !wrong("says nothing") {
+					w := sdk.Work{Kind: kind, Name: "w", Drained: !wrong("not left"), Starts: 4, Revision: doc.Revision}
+					if wrong("old rules") {
+						w.Revision = doc.Revision - 3
+					}
+					if wrong("runs") {
+						w.Running = 1
+					}
+					if wrong("not confirmed") {
+						w.Pending = 2
+					}
+					ch.Work = append(ch.Work, w)
+				}
+			}
+		}
+		tr.before = tr.rep
+		was := ch
+		was.Work = append([]sdk.Work(nil), ch.Work...)
+		tr.before.Channels = []sdk.ChannelReport{was}
+		if wrong("in flight") {
+			ch.InFlight.Blue = 1
+		}
+		if wrong("started") {
+			ch.Starts.Blue++
+		}
+		if len(ch.Work) > 0 && wrong("work started") {
+			ch.Work[0].Starts++
+		}
+		ch.Starts.Green += 5 // work of the other colour is allowed
+		tr.rep.Channels = []sdk.ChannelReport{ch}
+		all = append(all, tr)
+	}
+	return all
+}
+
+// mayCertify is a second implementation of the conditions for a certificate. It checks each
+// process and does not use the roster.
+func mayCertify(doc fleet.Document, out int64, all []truth) bool {
+	ok, count := true, map[string]int{}
+	for _, tr := range all {
+		ch, id := tr.rep.Channels[0], tr.rep.Identity
+		if !tr.listed {
+			ok = ok && (tr.excused || tr.rep.Leaving)
+			continue
+		}
+		if id.Color == sdk.Green {
+			count[id.Service]++
+		}
+		ok = ok && ch.Converged == doc.Revision && ch.Hash == doc.Hash && ch.InFlight.Blue == 0
+		if id.Color != sdk.Blue || id.Service == "gateway" {
+			continue
+		}
+		ok = ok && tr.known && ch.Starts.Blue == tr.before.Channels[0].Starts.Blue
+		said := map[string]bool{}
+		for i, w := range ch.Work {
+			said[w.Kind] = true
+			ok = ok && w.Drained && w.Running == 0 && w.Pending == 0 && w.Revision >= out && w.Starts == tr.before.Channels[0].Work[i].Starts
+		}
+		for _, kind := range tr.rep.Caps {
+			ok = ok && said[kind]
+		}
+	}
+	return ok && count["order"] > 0 && count["payment"] > 0
+}
+
+// judged returns the blockers that the roster finds in the cluster.
+func judged(doc fleet.Document, out int64, all []truth) []fleet.Blocker {
+	r := fleet.NewRoster()
+	var first, second []sdk.Report
+	for _, tr := range all {
+		if tr.known || !tr.listed { // processes that are gone now have reported before
+			first = append(first, tr.before)
+		}
+		if tr.listed {
+			second = append(second, tr.rep)
+		}
+	}
+	now := time.Unix(2e9, 0) // far from the clock of every process
+	r.Observe(now, first)
+	before := Count(r, doc.Name, sdk.Blue, fleet.OfColor(doc.Channel, sdk.Blue))
+	r.Observe(now.Add(time.Second), second)
+	excused := map[string]bool{}
+	for _, tr := range all {
+		excused[tr.rep.Identity.Boot] = tr.excused
+	}
+	r.Excuse(func(id sdk.Identity) bool { return excused[id.Boot] })
+	return Check(r, doc, sdk.Blue, out, before, func(string, sdk.Color) int { return 1 })
+}
+
+// channel returns an active channel with green full and blue at the given stage.
+func channel(blue sdk.Stage) *sdk.Channel {
+	ch := &sdk.Channel{
+		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 9, State: sdk.Active, WhenEmpty: sdk.UseOther,
+		Services: []string{"order", "payment"}, Share: sdk.PerColor[int]{Green: 1}, Stage: sdk.Both(sdk.Full),
+	}
+	ch.Stage.Blue = blue
+	return ch
+}
+
+func outDoc() (doc fleet.Document, out int64) {
+	return fleet.Document{Channel: channel(sdk.Out), Hash: "aa"}, 8
+}
+
+// A certificate is given if and only if every process allows it.
+func TestJudgementIsExact(t *testing.T) {
+	doc, out := outDoc()
+	given := 0
+	rapid.Check(t, func(t *rapid.T) {
+		all := estates(t, doc)
+		blockers := judged(doc, out, all)
+		may := mayCertify(doc, out, all)
+		if may != (len(blockers) == 0) {
+			t.Fatalf("may be certified: %v; the judgement: %v", may, blockers)
+		}
+		if may {
+			given++
+		}
+	})
+	if given == 0 {
+		t.Error("no estate was certified: the test shows nothing")
+	}
+}
+
+// Each fault alone blocks the certificate, and the blocker names the process.
+func TestJudgementNames(t *testing.T) {
+	doc, out := outDoc()
+	sound := func() []truth {
+		var all []truth
+		for i, svc := range []string{"order", "order", "payment", "gateway"} {
+			color := sdk.Green
+			if i == 0 {
+				color = sdk.Blue
+			}
+			id := sdk.Identity{Service: svc, Color: color, Host: fmt.Sprint("h", i), Boot: fmt.Sprint("b", i)}
+			ch := sdk.ChannelReport{Channel: doc.Name, Revision: doc.Revision, Hash: doc.Hash, Converged: doc.Revision}
+			rep := sdk.Report{Identity: id, Seq: 3, Origin: sdk.FromSource, Channels: []sdk.ChannelReport{ch}}
+			all = append(all, truth{rep: rep, before: rep, known: true, listed: true})
+		}
+		return all
+	}
+	own := func(all []truth) *sdk.ChannelReport {
+		all[0].rep.Channels = append([]sdk.ChannelReport(nil), all[0].rep.Channels...)
+		return &all[0].rep.Channels[0]
+	}
+	work := func(w sdk.Work) func([]truth) {
+		return func(all []truth) {
+			w.Kind = sdk.KindJob
+			own(all).Work = []sdk.Work{w}
+		}
+	}
+	tests := []struct {
+		name  string
+		spoil func(all []truth)
+		boot  string
+		want  fleet.Kind // "": no blocker
+	}{
+		{"sound", func([]truth) {}, "", ""},
+		{"a request in flight", func(all []truth) { own(all).InFlight.Blue = 1 }, "b0", fleet.Busy},
+		{"a start", func(all []truth) { own(all).Starts.Blue = 1 }, "b0", Started},
+		{"a new process", func(all []truth) { all[0].known = false }, "b0", Started},
+		{"a caller at an old revision", func(all []truth) {
+			all[3].rep.Channels = []sdk.ChannelReport{{Channel: doc.Name, Revision: 8, Converged: 8}}
+		}, "b3", fleet.Behind},
+		{"an own process at an old revision", func(all []truth) { own(all).Revision, own(all).Converged = 8, 8 }, "b0", fleet.Behind},
+		{"a caller that is gone", func(all []truth) { all[3].listed = false }, "b3", fleet.Missing},
+		{"an own process that is gone", func(all []truth) { all[0].listed = false }, "b0", fleet.Missing},
+		{"a job that is drained", work(sdk.Work{Drained: true, Starts: 0, Revision: 8}), "", ""},
+		{"a job that runs", work(sdk.Work{Drained: true, Running: 1, Revision: 8}), "b0", Undrained},
+		{"a job whose claim is held", work(sdk.Work{Drained: true, Pending: 1, Revision: 8}), "b0", Undrained},
+		{"a job whose gate is open", work(sdk.Work{Revision: 8}), "b0", Undrained},
+		{"a job at an old revision", work(sdk.Work{Drained: true, Revision: 7}), "b0", Undrained},
+		{"a job that has started", work(sdk.Work{Drained: true, Starts: 1, Revision: 8}), "b0", Started},
+		{"jobs that say nothing", func(all []truth) { all[0].rep.Caps = []string{"rpc", sdk.KindJob} }, "b0", Silent},
+		{"the other colour's jobs", func(all []truth) {
+			all[1].rep.Caps = []string{sdk.KindJob}
+			all[1].rep.Channels = []sdk.ChannelReport{all[1].rep.Channels[0]}
+			all[1].rep.Channels[0].Work = []sdk.Work{{Kind: sdk.KindJob, Running: 3}}
+		}, "", ""},
+	}
+	for _, tt := range tests {
+		all := sound()
+		tt.spoil(all)
+		blockers := judged(doc, out, all)
+		switch {
+		case tt.want == "" && len(blockers) > 0:
+			t.Errorf("%s: got %v, want nothing", tt.name, blockers)
+		case tt.want != "" && (len(blockers) != 1 || blockers[0].Kind != tt.want || blockers[0].Process.Boot != tt.boot):
+			t.Errorf("%s: got %v, want %s of %s alone", tt.name, blockers, tt.want, tt.boot)
+		}
+	}
+}
+
+// Instances in the registry need processes that report.
+func TestWithoutReports(t *testing.T) {
+	out, _ := outDoc()
+	in := channel(sdk.Full)
+	rep := func(caps ...string) sdk.Report {
+		return sdk.Report{Identity: sdk.Identity{Service: "order", Color: sdk.Blue, Boot: "b"}, Caps: caps}
+	}
+	tests := []struct {
+		name  string
+		ch    *sdk.Channel
+		rep   sdk.Report
+		hosts int
+		want  bool
+	}{
+		{"as many", in, rep("rpc"), 1, false},
+		{"one more in the registry", in, rep("rpc"), 2, true},
+		{"guarded", in, rep("guard"), 9, false},
+		{"nobody in the registry", in, rep("rpc"), 0, false},
+		{"out, and none enabled", out.Channel, rep("rpc"), 0, false},
+		{"out, and still enabled", out.Channel, rep("rpc"), 1, true},
+		{"out and guarded, and still enabled", out.Channel, rep("guard"), 1, true},
+	}
+	for _, tt := range tests {
+		r := fleet.NewRoster()
+		r.Observe(time.Unix(1, 0), []sdk.Report{tt.rep})
+		r.SetInstances(map[string]int{"order/blue": tt.hosts})
+		if got := WithoutReports(r, tt.ch, sdk.Blue); (len(got) > 0) != tt.want {
+			t.Errorf("%s: got %v", tt.name, got)
+		}
+	}
+}

@@ -1,0 +1,132 @@
+package fleet
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Document is the document of a channel that processes must follow.
+type Document struct {
+	*sdk.Channel
+	Hash  string // as processes report it
+	Index int64  // revision of an index that has the channel's revision; 0: there is none
+}
+
+// Unconverged returns the blockers of a wait until all expected processes have converged at the
+// document. need returns the least number of processes of a colour.
+func (r *Roster) Unconverged(doc Document, need func(service string, color sdk.Color) int) (blockers []Blocker) {
+	present, missing := r.Present()
+	for _, m := range missing {
+		seen := "seen in this release, before this look at it"
+		if !m.lastSeen.IsZero() {
+			seen = "last seen " + m.lastSeen.UTC().Format(time.TimeOnly) + " UTC"
+		}
+		blockers = append(blockers, Blocker{Missing, m.Report.Identity, seen + "; unknown until somebody says that it is dead"})
+	}
+	for _, m := range present {
+		if b, blocks := CheckConverged(doc, &m.Report); blocks {
+			blockers = append(blockers, b)
+		}
+	}
+	return append(blockers, r.TooFew(doc.Channel, need)...)
+}
+
+// CheckConverged reports whether a process blocks a wait for the document, and returns the
+// blocker.
+func CheckConverged(doc Document, rep *sdk.Report) (b Blocker, blocks bool) {
+	id := rep.Identity
+	c, named := rep.Of(doc.Name)
+	switch {
+	case !named && !doc.IsActive() && doc.Index > 0 && rep.Index >= doc.Index:
+		return Blocker{}, false // the process does not need this idle channel
+	case !named:
+		return Blocker{Behind, id, "does not know the channel" + problems(rep)}, true
+	case c.Revision == doc.Revision && c.Hash != doc.Hash:
+		return Blocker{Differs, id, fmt.Sprintf("has document %s, not %s", c.Hash, doc.Hash)}, true
+	case c.Converged >= doc.Revision:
+		return Blocker{}, false
+	case c.Revision < doc.Revision:
+		return Blocker{Behind, id, fmt.Sprintf("at revision %d", c.Revision) + problems(rep)}, true
+	case len(c.Blind) > 0:
+		return Blocker{Blind, id, strings.Join(c.Blind, ", ")}, true
+	}
+	return Blocker{Behind, id, "not converged; rules from " + rep.Origin.String() + problems(rep)}, true
+}
+
+func problems(rep *sdk.Report) string {
+	if len(rep.Problems) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(rep.Problems, "; ") + ")"
+}
+
+// InFlight returns the processes that have requests of the colour in flight.
+func (r *Roster) InFlight(channel string, color sdk.Color) (blockers []Blocker) {
+	present, _ := r.Present()
+	for _, m := range present {
+		c, _ := m.Report.Of(channel)
+		if n := c.InFlight.Of(color); n != 0 {
+			blockers = append(blockers, Blocker{Busy, m.Report.Identity, fmt.Sprintf("%d %s requests in flight", n, color)})
+		}
+	}
+	return blockers
+}
+
+// TooFew returns the colours for which fewer processes report than required.
+func (r *Roster) TooFew(ch *sdk.Channel, need func(service string, color sdk.Color) int) (blockers []Blocker) {
+	present, _ := r.Present()
+	reports, count := make([]sdk.Report, len(present)), map[string]int{}
+	for i, m := range present {
+		reports[i] = m.Report
+		count[Key(m.Report.Identity)]++
+	}
+	others, absent := CompareServices(ch, reports)
+	for _, s := range ch.Services {
+		for _, c := range sdk.Colors {
+			of := sdk.Identity{Service: s, Color: c}
+			want, have := need(s, c), count[Key(of)]
+			if !Serves(ch, c) || have >= want {
+				continue
+			}
+			detail := fmt.Sprintf("%d of %d processes", have, want)
+			if slices.Contains(absent, s) {
+				detail += value.Meant(s, others...)
+			}
+			blockers = append(blockers, Blocker{Short, of, detail})
+		}
+	}
+	return blockers
+}
+
+// CompareServices returns the services outside the channel that have a report, and the services of
+// the channel that have none.
+func CompareServices(ch *sdk.Channel, reports []sdk.Report) (others, absent []string) {
+	seen := map[string]bool{}
+	for i := range reports {
+		service := reports[i].Identity.Service
+		if !seen[service] && !ch.Has(service) {
+			others = append(others, service)
+		}
+		seen[service] = true
+	}
+	for _, s := range ch.Services {
+		if !seen[s] {
+			absent = append(absent, s)
+		}
+	}
+	slices.Sort(others)
+	return others, absent
+}
+
+// Serves reports whether a colour gets calls according to the document.
+func Serves(ch *sdk.Channel, color sdk.Color) bool { return ch.StageOf(color) >= sdk.Registered }
+
+// OfColor returns a function that matches the processes of a colour that belong to the channel.
+func OfColor(ch *sdk.Channel, color sdk.Color) func(sdk.Identity) bool {
+	return func(id sdk.Identity) bool { return id.Color == color && ch.Has(id.Service) }
+}

@@ -1,0 +1,249 @@
+package fleet
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Roster has the expected processes: those that have reported since the release began. A process
+// that disappears without a successor is missing and blocks the release, because it may have lost
+// only its connection to the backend and still send calls. A Roster is not safe for concurrent
+// use.
+type Roster struct {
+	members   map[string]*Member // by boot id
+	forgotten map[string]bool    // boot ids that are forgotten for good
+	instances map[string]int     // see [Roster.SetInstances]
+}
+
+// Member is a process of a [Roster].
+type Member struct {
+	Report sdk.Report // the last report
+
+	reportedAt time.Time // when Report arrived, by the local clock
+	firstSeen  time.Time
+	lastSeen   time.Time
+	listed     bool
+	excused    bool             // may disappear: certified as drained, or declared dead
+	converged  map[string]int64 // channel → highest revision at which the process has converged
+}
+
+// Up returns the least time that a process has been up. It adds the time that the process
+// measured until its last report and the time since then by the local clock. So a difference
+// between the two clocks has no effect.
+func (m *Member) Up(now time.Time) time.Duration {
+	return max(0, m.Report.At.Sub(m.Report.Identity.Start)) + now.Sub(m.reportedAt)
+}
+
+// NewRoster returns an empty roster.
+func NewRoster() *Roster {
+	return &Roster{members: map[string]*Member{}, forgotten: map[string]bool{}}
+}
+
+// Begin starts a release. Processes that do not report now are not expected.
+func (r *Roster) Begin() {
+	maps.DeleteFunc(r.members, func(_ string, m *Member) bool { return !m.listed })
+	r.forgotten, r.instances = map[string]bool{}, nil
+}
+
+// Observe updates the members from the current reports. An older report does not replace a newer
+// one.
+func (r *Roster) Observe(now time.Time, reports []sdk.Report) {
+	for _, m := range r.members {
+		m.listed = false
+	}
+	for _, rep := range reports {
+		m := r.members[rep.Identity.Boot]
+		if m == nil {
+			m = &Member{firstSeen: now, converged: map[string]int64{}}
+			r.members[rep.Identity.Boot] = m
+		}
+		m.listed, m.lastSeen = true, now
+		if m.reportedAt.IsZero() || rep.Seq > m.Report.Seq {
+			m.reportedAt = now
+		}
+		if rep.Seq >= m.Report.Seq {
+			m.Report = rep
+		}
+		for _, c := range rep.Channels {
+			m.converged[c.Channel] = max(m.converged[c.Channel], c.Converged)
+		}
+	}
+}
+
+// Disappeared returns the boot ids of members that are not in the reports, without those that are
+// excused or have said goodbye.
+func (r *Roster) Disappeared(reports []sdk.Report) (boots []string) {
+	there := map[string]bool{}
+	for i := range reports {
+		there[reports[i].Identity.Boot] = true
+	}
+	for boot, m := range r.members {
+		if !there[boot] && !m.excused && !m.Report.Leaving {
+			boots = append(boots, boot)
+		}
+	}
+	return boots
+}
+
+// MarkLeaving marks processes that have said goodbye. They do not count as missing after their
+// reports end.
+func (r *Roster) MarkLeaving(boots []string) {
+	for _, boot := range boots {
+		if m := r.members[boot]; m != nil && !m.listed {
+			m.Report.Leaving = true
+		}
+	}
+}
+
+// ExcuseDead lets processes that were declared dead disappear. A process that reports is not dead.
+func (r *Roster) ExcuseDead(isDead func(boot string) bool) {
+	for boot, m := range r.members {
+		if !m.listed && isDead(boot) {
+			m.excused = true
+		}
+	}
+}
+
+// Excuse lets matching processes disappear.
+func (r *Roster) Excuse(match func(sdk.Identity) bool) {
+	for _, m := range r.members {
+		if match(m.Report.Identity) {
+			m.excused = true
+		}
+	}
+}
+
+// Expect ends the excuse of matching processes that report. It forgets the other matching
+// processes.
+func (r *Roster) Expect(match func(sdk.Identity) bool) {
+	for boot, m := range r.members {
+		if !match(m.Report.Identity) {
+			continue
+		}
+		if !m.listed {
+			delete(r.members, boot)
+			r.forgotten[boot] = true
+			continue
+		}
+		m.excused = false
+	}
+}
+
+// sorted returns the members in a stable order.
+func (r *Roster) sorted() []*Member {
+	return slices.SortedFunc(maps.Values(r.members), func(a, b *Member) int {
+		x, y := a.Report.Identity, b.Report.Identity
+		return cmp.Or(cmp.Compare(x.Service, y.Service), cmp.Compare(x.Color, y.Color), cmp.Compare(x.Boot, y.Boot))
+	})
+}
+
+// Present returns the members that report now, and the missing ones. A member is not missing if
+// it is excused, has said goodbye, or was replaced. A successor has the same service, colour and
+// host, and was first seen after its predecessor had disappeared. It replaces only one member.
+func (r *Roster) Present() (present, missing []*Member) {
+	successors := map[*Member]bool{}
+	all := r.sorted()
+	for _, m := range all {
+		switch {
+		case m.listed:
+			present = append(present, m)
+		case !m.excused && !m.Report.Leaving && !isReplaced(m, all, successors):
+			missing = append(missing, m)
+		}
+	}
+	return present, missing
+}
+
+func isReplaced(gone *Member, all []*Member, taken map[*Member]bool) bool {
+	g := gone.Report.Identity
+	for _, m := range all {
+		id := m.Report.Identity
+		same := id.Service == g.Service && id.Color == g.Color && id.Host == g.Host
+		if m.listed && !taken[m] && same && m.firstSeen.After(gone.lastSeen) && id.Start.After(g.Start) {
+			taken[m] = true
+			return true
+		}
+	}
+	return false
+}
+
+// ConvergedAt returns the lowest revision at which an expected process of the colour has
+// converged. It returns 0 if the colour has no such process, or if one of them has never
+// converged.
+func (r *Roster) ConvergedAt(ch *sdk.Channel, color sdk.Color) int64 {
+	present, missing := r.Present()
+	lowest := int64(0)
+	for _, m := range append(present, missing...) {
+		id := m.Report.Identity
+		if id.Color != color || !ch.Has(id.Service) {
+			continue
+		}
+		at := m.converged[ch.Name]
+		if at == 0 {
+			return 0
+		}
+		if lowest == 0 || at < lowest {
+			lowest = at
+		}
+	}
+	return lowest
+}
+
+// SetInstances sets the result of the last read of the registry: the number of hosts with enabled
+// instances, by service/colour (see [Key]).
+func (r *Roster) SetInstances(hosts map[string]int) { r.instances = hosts }
+
+// Instances returns the result of the last read of the registry. It returns nil if the registry
+// was not read in this release.
+func (r *Roster) Instances() map[string]int { return r.instances }
+
+// Key returns the service and colour of a process as service/colour.
+func Key(id sdk.Identity) string { return id.Service + "/" + id.Color.String() }
+
+// Expected is an expected process in a stored roster.
+type Expected struct {
+	sdk.Identity
+	Excused bool // the process may disappear
+}
+
+// Snapshot returns the present and the missing processes, for storage. [Roster.Restore] does not
+// bring back the other members: they have said goodbye, were replaced, or were excused and have
+// disappeared.
+func (r *Roster) Snapshot() (expected []Expected) {
+	present, missing := r.Present()
+	kept := map[string]bool{}
+	for _, m := range slices.Concat(present, missing) {
+		kept[m.Report.Identity.Boot] = true
+		expected = append(expected, Expected{m.Report.Identity, m.excused && m.listed})
+	}
+	for boot := range r.members {
+		if kept[boot] {
+			delete(r.forgotten, boot)
+		} else {
+			r.forgotten[boot] = true
+		}
+	}
+	return expected
+}
+
+// Restore adds the processes of a snapshot, which another roster may have created. newer means
+// that the excuses in the snapshot are newer than those of known members.
+func (r *Roster) Restore(snapshot []Expected, newer bool) {
+	for _, p := range snapshot {
+		m := r.members[p.Boot]
+		if m == nil {
+			if r.forgotten[p.Boot] {
+				continue
+			}
+			m = &Member{converged: map[string]int64{}, excused: p.Excused, Report: sdk.Report{Identity: p.Identity}}
+			r.members[p.Boot] = m
+		}
+		if newer {
+			m.excused = p.Excused
+		}
+	}
+}

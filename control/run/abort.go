@@ -1,0 +1,65 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Abort aborts the channel's release and blocks until the abort is complete. Its first publish
+// sends all new requests to the colour with the old code and does not wait for any process. Abort
+// needs no other process that runs the release, and it continues an abort that is in progress. If
+// it returns an error after the release has become aborting, the error describes the remaining
+// work; call Abort again to finish it.
+func (r *Runner) Abort(ctx context.Context, channel, why string) (*Record, error) {
+	rec, err := r.Say(ctx, channel, Abort, why)
+	if rec != nil && errors.Is(err, ErrIllegal) && rec.State.Status == Aborting {
+		err = nil
+	}
+	if err != nil {
+		return rec, err
+	}
+	return r.finishAbort(ctx, rec)
+}
+
+// finishAbort executes an [Abort] that the record has taken. If the release has not changed the
+// channel yet, the abort ends the release.
+func (r *Runner) finishAbort(ctx context.Context, rec *Record) (*Record, error) {
+	r = r.patient()
+	alive := r.beat(ctx, rec.Channel)
+	defer alive.end()
+	r.store = r.store.With(store.WithObserver(alive.event))
+	began := rec.State
+	for seen := rec.Revision; ; {
+		alive.read(rec)
+		seen = r.tell(rec, seen)
+		if rec.State.Status != began.Status || rec.State.Back != began.Back || rec.State.Over() {
+			return rec, nil
+		}
+		var failure error
+		do := r.do
+		if rec.State.Status == Aborting {
+			do = r.abort
+		}
+		in, why, err := r.watched(ctx, rec, Done, func(ctx context.Context, rec *Record) error {
+			failure = do(ctx, rec)
+			return failure
+		})
+		switch {
+		case err != nil:
+			return rec, err
+		case in == Fail, in == GateBad:
+			return rec, fmt.Errorf("release of %s is %s: %w", rec.Channel, rec.State.Status, failure)
+		case in != "":
+			if err := rec.take(ctx, r.store, in, r.by, why); err != nil && !errors.Is(err, sdk.ErrConflict) {
+				return rec, err
+			}
+		}
+		if rec, err = load(ctx, r.store, rec.Channel, rec); err != nil {
+			return rec, err
+		}
+	}
+}

@@ -1,0 +1,321 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// RunnersPrefix + channel is the ID of the document in which the processes that run a channel's
+// release write their heartbeats. It is separate from the release's document, because runners of
+// earlier versions interrupt their step whenever that document changes.
+const RunnersPrefix = "bluegreen.runners."
+
+const (
+	// heartbeatInterval is the time between two heartbeats of a runner.
+	heartbeatInterval = 10 * time.Second
+	// heartbeatLimit is the age of a heartbeat after which its process counts as dead.
+	heartbeatLimit = 45 * time.Second
+	// heartbeatKept is how long the heartbeat of a dead process is kept for display.
+	heartbeatKept = 24 * time.Hour
+)
+
+// Heartbeat is the sign of life of one process that runs a release.
+type Heartbeat struct {
+	ID string    `yaml:"id" json:"id"`
+	By string    `yaml:"by" json:"by"`
+	At time.Time `yaml:"at" json:"at"`
+	// Revision is the revision of the release that the process has read last.
+	Revision int64 `yaml:"revision" json:"revision"`
+	// Wait describes a wait of known length, which ends at Until. It is empty if there is none.
+	Wait  string    `yaml:"wait,omitempty" json:"wait,omitempty"`
+	Until time.Time `yaml:"until,omitempty" json:"until,omitzero"`
+}
+
+// runners is the content of the document at [RunnersPrefix].
+type runners struct {
+	APIVersion string      `yaml:"apiVersion"`
+	Channel    string      `yaml:"channel"`
+	Release    string      `yaml:"release"` // the last one that a process with heartbeats has run
+	Runners    []Heartbeat `yaml:"runners,omitempty"`
+	Deployment *deployment `yaml:"deployment,omitempty"` // the last one; see [Runner.deployOnce]
+	// Begun is the revision of the release at which its last step began. It is kept only for plans
+	// with time windows.
+	Begun int64 `yaml:"begun,omitempty"`
+}
+
+// errLost means that the document was damaged or deleted while the release ran. Its content, with
+// the claim of a deployment, is unknown.
+var errLost = errors.New("the list of the processes that run the release was damaged or deleted")
+
+func (r *Runner) parseRunners(text string) (*runners, error) {
+	d := &runners{}
+	if text == "" && !r.claim.hasSeen() {
+		return d, nil
+	}
+	if err := yaml.Unmarshal([]byte(text), d); err != nil {
+		return nil, fmt.Errorf("%w: %w", errLost, err)
+	}
+	if d.APIVersion == "" {
+		return nil, errLost
+	}
+	r.claim.see()
+	return d, nil
+}
+
+// of returns the heartbeat of the process with the ID; nil if it has none.
+func (d *runners) of(id string) *Heartbeat {
+	if i := slices.IndexFunc(d.Runners, func(h Heartbeat) bool { return h.ID == id }); i >= 0 {
+		return &d.Runners[i]
+	}
+	return nil
+}
+
+// newest returns the newest heartbeat; nil if there is none.
+func (d *runners) newest() *Heartbeat {
+	if len(d.Runners) == 0 {
+		return nil
+	}
+	h := slices.MaxFunc(d.Runners, func(a, b Heartbeat) int { return a.At.Compare(b.At) })
+	return &h
+}
+
+func (r *Runner) loadRunners(ctx context.Context, channel string) (*runners, error) {
+	text, err := r.store.Load(ctx, RunnersPrefix+channel)
+	if err != nil {
+		return nil, fmt.Errorf("runners of %s: %w", channel, err)
+	}
+	d, err := r.parseRunners(text)
+	if err != nil {
+		return nil, fmt.Errorf("runners of %s: %w", channel, err)
+	}
+	return d, nil
+}
+
+// editRunners changes the document and retries if another process has changed it first. It replaces
+// a lost document by one in which a deployment may be running: see [lostRunners].
+func (r *Runner) editRunners(ctx context.Context, channel string, edit func(d *runners)) error {
+	return r.store.Edit(ctx, RunnersPrefix+channel, func(text string) (string, error) {
+		d, err := r.parseRunners(text)
+		if err != nil {
+			r.log.Warn("release: writing the list of runners again", "channel", channel, "error", err)
+			d = lostRunners(time.Now())
+		}
+		d.APIVersion, d.Channel = sdk.APIVersion, channel
+		r.claim.restore(d)
+		edit(d)
+		d.dropLost()
+		return sdk.Render(d)
+	})
+}
+
+// pulse writes the heartbeats of a runner until end is called.
+type pulse struct {
+	mu      sync.Mutex
+	release string
+	at      int64 // revision of the release
+	wait    string
+	until   time.Time
+	changed chan struct{}
+	stop    context.CancelFunc
+	done    sync.WaitGroup
+}
+
+// beat starts the heartbeats of a runner. They continue while the backend is unavailable.
+func (r *Runner) beat(ctx context.Context, channel string) *pulse {
+	ctx, cancel := context.WithCancel(ctx)
+	p := &pulse{changed: make(chan struct{}, 1), stop: cancel}
+	p.done.Go(func() {
+		tick := time.NewTicker(heartbeatInterval)
+		defer tick.Stop()
+		for {
+			select {
+			case <-ctx.Done():
+				r.leave(ctx, channel)
+				return
+			case <-p.changed:
+			case <-tick.C:
+			}
+			if err := r.writeHeartbeat(ctx, channel, p); err != nil && ctx.Err() == nil {
+				r.log.Warn("release: the heartbeat was not written", "channel", channel, "error", err)
+			}
+		}
+	})
+	return p
+}
+
+func (r *Runner) writeHeartbeat(ctx context.Context, channel string, p *pulse) error {
+	return r.editRunners(ctx, channel, func(d *runners) {
+		now := time.Now().UTC().Truncate(time.Millisecond)
+		d.Runners = slices.DeleteFunc(d.Runners, func(h Heartbeat) bool { return h.ID == r.id || now.Sub(h.At) > heartbeatKept })
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		d.Release = p.release
+		h := Heartbeat{ID: r.id, By: r.by, At: now, Revision: p.at}
+		if p.until.After(now) {
+			h.Wait, h.Until = p.wait, p.until
+		}
+		d.Runners = append(d.Runners, h)
+	})
+}
+
+// goodbyeLimit is how long a runner that exits tries to remove its heartbeat.
+const goodbyeLimit = 3 * time.Second
+
+// leave removes the heartbeat, so that other processes do not wait for this one.
+func (r *Runner) leave(ctx context.Context, channel string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), goodbyeLimit)
+	defer cancel()
+	err := r.editRunners(ctx, channel, func(d *runners) {
+		d.Runners = slices.DeleteFunc(d.Runners, func(h Heartbeat) bool { return h.ID == r.id })
+	})
+	if err != nil {
+		r.log.Warn("release: this process counts as running it for a while", "channel", channel, "error", err)
+	}
+}
+
+// read sets the revision of the release that the next heartbeat reports as read.
+func (p *pulse) read(rec *Record) {
+	p.mu.Lock()
+	same := p.at == rec.Revision
+	p.release, p.at = rec.Release(), rec.Revision
+	p.mu.Unlock()
+	if !same {
+		p.poke()
+	}
+}
+
+// event adds a wait of known length to the next heartbeat.
+func (p *pulse) event(e store.Event) {
+	s, ok := e.(store.Settling)
+	if !ok {
+		return
+	}
+	p.mu.Lock()
+	p.wait, p.until = s.What, time.Now().Add(s.For).UTC().Truncate(time.Millisecond)
+	p.mu.Unlock()
+	p.poke()
+}
+
+// poke triggers a heartbeat before the next tick.
+func (p *pulse) poke() {
+	select {
+	case p.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (p *pulse) end() {
+	p.stop()
+	p.done.Wait()
+}
+
+// Waits returns the condition that a process of the channel's release waits for, and the minimum
+// time left. It returns "" if no wait has a known end.
+func (r *Runner) Waits(ctx context.Context, channel string) (what string, left time.Duration, err error) {
+	d, err := r.loadRunners(ctx, channel)
+	if err != nil {
+		return "", 0, err
+	}
+	for _, h := range d.Runners {
+		if until := time.Until(h.Until); until > left {
+			what, left = h.Wait, until
+		}
+	}
+	return what, left, nil
+}
+
+// UnattendedError reports that no living process runs a release. The release makes no progress
+// until an operator starts a process.
+type UnattendedError struct {
+	Channel, Release string
+	// Last is the newest heartbeat; nil if all processes have exited cleanly.
+	Last *Heartbeat
+	// Unknown means that no process with heartbeats has run the release. A process of an earlier
+	// version, which writes no heartbeats, may run it.
+	Unknown bool
+}
+
+// Error returns the reason and the command that continues the release.
+func (e *UnattendedError) Error() string {
+	text := "no process runs release " + e.Release
+	switch {
+	case e.Unknown:
+		text = "no process shows that it runs release " + e.Release + ", but one of an earlier version may"
+	case e.Last != nil:
+		text += fmt.Sprintf(" (last sign of life: %s, %s)", e.Last.By, e.Last.At.Format(time.RFC3339))
+	}
+	return text + "; to go on with it: bluegreen run " + e.Channel
+}
+
+// Attended returns an [UnattendedError] if the process that ran the release is dead or has exited,
+// and no other process has taken over. It returns nil if the release is over, or if a process of an
+// earlier version may run it. The age of a heartbeat is measured with the clock of this process.
+func (r *Runner) Attended(ctx context.Context, rec *Record) error {
+	err := r.attended(ctx, rec, isAlive)
+	if unattended, ok := errors.AsType[*UnattendedError](err); ok && unattended.Unknown {
+		return nil
+	}
+	return err
+}
+
+// HasRunner reports whether a process with a recent heartbeat runs the release. Processes of earlier
+// versions have no heartbeat.
+func (r *Runner) HasRunner(ctx context.Context, rec *Record) (bool, error) {
+	err := r.attended(ctx, rec, isAlive)
+	if _, unattended := errors.AsType[*UnattendedError](err); unattended {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+func isAlive(h *Heartbeat) bool { return time.Since(h.At) <= heartbeatLimit }
+
+func (r *Runner) attended(ctx context.Context, rec *Record, lives func(*Heartbeat) bool) error {
+	if rec.State.Over() {
+		return nil
+	}
+	d, err := r.loadRunners(ctx, rec.Channel)
+	if err != nil {
+		return err
+	}
+	unattended := &UnattendedError{Channel: rec.Channel, Release: rec.Release(), Unknown: d.Release != rec.Release()}
+	if !unattended.Unknown {
+		for i := range d.Runners {
+			if lives(&d.Runners[i]) {
+				return nil
+			}
+		}
+		unattended.Last = d.newest()
+	}
+	return unattended
+}
+
+// takenLimit is how long a living runner may take to read the input of an operator.
+const takenLimit = 10 * time.Second
+
+// AwaitTaken blocks until a process has read the present state of the release, which an operator
+// has changed with [Runner.Say]. It returns an [UnattendedError] if no process reads it.
+func (r *Runner) AwaitTaken(ctx context.Context, rec *Record) error {
+	for began := time.Now(); ; {
+		err := r.attended(ctx, rec, func(h *Heartbeat) bool { return h.Revision >= rec.Revision })
+		unattended, isUnattended := errors.AsType[*UnattendedError](err)
+		if !isUnattended || unattended.Unknown || time.Since(began) >= takenLimit {
+			return err
+		}
+		if now, err := r.Get(ctx, rec.Channel); err == nil && now.Revision > rec.Revision {
+			return nil
+		}
+		if err := r.pause(ctx, min(r.poll, time.Second)); err != nil {
+			return err
+		}
+	}
+}

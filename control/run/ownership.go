@@ -1,0 +1,219 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+)
+
+// deployment is the claim of the process that deploys new code to a colour.
+type deployment struct {
+	Owner string `yaml:"owner"` // the ID of its heartbeat
+	By    string `yaml:"by"`
+	// Fence is the revision of the release at which the deployment began.
+	Fence int64  `yaml:"fence"`
+	Ended bool   `yaml:"ended,omitempty"`
+	Error string `yaml:"error,omitempty"` // the reason if it has failed
+}
+
+// deployOnce calls deploy, unless another process deploys or has deployed for the same state of the
+// release. In that case it waits for the other process and returns its result. A deployment for an
+// earlier state must end first. If the owner of a deployment is dead, deployOnce starts the
+// deployment again.
+func (r *Runner) deployOnce(ctx context.Context, rec *Record, deploy func(context.Context) error) error {
+	mine := deployment{Owner: r.id, By: r.by, Fence: rec.Revision}
+	for dead := (&obituary{}); ; {
+		seen, err := r.loadDeployment(ctx, rec.Channel)
+		if err != nil {
+			return err
+		}
+		lost := dead.has(seen)
+		var now deployment
+		err = r.editRunners(ctx, rec.Channel, func(d *runners) {
+			if d.of(r.id) == nil { // other processes treat an owner without a heartbeat as dead
+				d.Runners = append(d.Runners, Heartbeat{ID: r.id, By: r.by, At: time.Now().UTC().Truncate(time.Millisecond), Revision: rec.Revision})
+			}
+			if c := d.Deployment; c == nil || c.Ended && c.Fence != mine.Fence || !c.Ended && (c.Owner == r.id || lost && *c == *seen.Deployment) {
+				d.Deployment = &mine
+			}
+			now = *d.Deployment
+		})
+		if err != nil {
+			return err
+		}
+		if now == mine {
+			break
+		}
+		if now.Ended && now.Fence == mine.Fence {
+			if now.Error != "" {
+				return errors.New(now.Error)
+			}
+			return nil
+		}
+		if err := r.pause(ctx, r.poll); err != nil {
+			return err
+		}
+	}
+	r.claim.hold(&mine)
+	// An abort changes the release first and then waits for this claim to end. Therefore the
+	// deployer must read the release after the claim is written.
+	err := deploy(ctx)
+	interrupted := ctx.Err() != nil || errors.Is(err, errMoved) // only then may another process start it again
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	defer cancel()
+	return errors.Join(err, r.editRunners(ctx, rec.Channel, func(d *runners) {
+		r.claim.hold(nil)
+		if c := d.Deployment; c == nil || c.Owner != r.id || c.Fence != mine.Fence {
+			return
+		}
+		if d.Deployment = nil; interrupted {
+			return
+		}
+		mine.Ended = true
+		if err != nil {
+			mine.Error = cut(err.Error())
+		}
+		d.Deployment = &mine
+	}))
+}
+
+// lostOwner is the ID of the owner of a deployment that may be running: the document that named the
+// owner was lost.
+const lostOwner = "unknown"
+
+// lostRunners returns the document that replaces a lost one. It claims the deployment for an
+// unknown process. The real owner replaces this claim with its next heartbeat. If there is no
+// owner, the other processes treat the unknown one as dead after [heartbeatLimit].
+func lostRunners(now time.Time) *runners {
+	return &runners{
+		Runners:    []Heartbeat{{ID: lostOwner, By: lostOwner, At: now.UTC().Truncate(time.Millisecond)}},
+		Deployment: &deployment{Owner: lostOwner, By: lostOwner},
+	}
+}
+
+// dropLost removes the heartbeat of the unknown process when the deployment is not its own.
+func (d *runners) dropLost() {
+	if d.Deployment == nil || d.Deployment.Owner != lostOwner {
+		d.Runners = slices.DeleteFunc(d.Runners, func(h Heartbeat) bool { return h.ID == lostOwner })
+	}
+}
+
+// loadDeployment reads the document with the claim of a deployment. It replaces a lost document.
+func (r *Runner) loadDeployment(ctx context.Context, channel string) (*runners, error) {
+	d, err := r.loadRunners(ctx, channel)
+	if errors.Is(err, errLost) {
+		err = r.editRunners(ctx, channel, func(now *runners) { d = now })
+	}
+	return d, err
+}
+
+// ownClaim keeps the claim of this process's deployment in memory, in case the document is lost.
+// Its methods are safe for concurrent use. They do nothing if it is nil.
+type ownClaim struct {
+	mu   sync.Mutex
+	held *deployment // nil: this process does not deploy
+	seen bool        // the document has existed since the process runs the release
+}
+
+func (c *ownClaim) hold(d *deployment) {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.held = nil; d != nil {
+		held := *d
+		c.held = &held
+	}
+}
+
+// restore adds the claim to a document that has lost it.
+func (c *ownClaim) restore(d *runners) {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.held != nil && (d.Deployment == nil || d.Deployment.Owner == lostOwner) {
+		held := *c.held
+		d.Deployment = &held
+	}
+}
+
+func (c *ownClaim) see() {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.seen = true
+}
+
+func (c *ownClaim) hasSeen() bool {
+	if c == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.seen
+}
+
+// upToDate returns an error if the release has changed since the record was read.
+func (r *Runner) upToDate(ctx context.Context, rec *Record) error {
+	now, err := load(ctx, r.store, rec.Channel, rec)
+	if err == nil && now.Revision != rec.Revision {
+		err = fmt.Errorf("release of %s: revision %d: %w", rec.Channel, now.Revision, errMoved)
+	}
+	return err
+}
+
+// awaitDeploymentEnded blocks while another process still ends the deployment that an abort has
+// interrupted.
+func (r *Runner) awaitDeploymentEnded(ctx context.Context, channel string) error {
+	dead, told := &obituary{}, false
+	for {
+		d, err := r.loadDeployment(ctx, channel)
+		if err != nil {
+			return err
+		}
+		if c := d.Deployment; c == nil || c.Ended || c.Owner == r.id || dead.has(d) {
+			return nil
+		} else if !told {
+			told = true
+			r.log.Info("release: waiting for the end of the deployment", "channel", channel, "by", c.By)
+		}
+		if err := r.pause(ctx, r.poll); err != nil {
+			return err
+		}
+	}
+}
+
+// obituary detects that the owner of a deployment is dead. Clocks of processes may differ, so it
+// measures with the clock of this process how long the heartbeat has not changed.
+type obituary struct {
+	last    Heartbeat
+	since   time.Time
+	checked time.Time
+}
+
+// oldHeartbeat is the age at which a heartbeat alone proves that its process is dead. It is longer
+// than the time for which a runner waits for an unavailable backend.
+const oldHeartbeat = patience + 5*time.Minute
+
+func (o *obituary) has(d *runners) bool {
+	if d.Deployment == nil {
+		return false
+	}
+	h := d.of(d.Deployment.Owner)
+	if h == nil {
+		return true // the process has exited cleanly
+	}
+	if *h != o.last || time.Since(o.checked) > heartbeatInterval { // after a gap: the backend was unavailable, for the owner too
+		o.last, o.since = *h, time.Now()
+	}
+	o.checked = time.Now()
+	return time.Since(o.since) > heartbeatLimit || time.Since(h.At) > oldHeartbeat
+}

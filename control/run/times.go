@@ -1,0 +1,54 @@
+package run
+
+import (
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// StepTime is the duration of one step, by cause.
+type StepTime struct {
+	Step string `json:"step"`
+	// Processes is the time until all processes followed the new rules and requests had ended.
+	Processes  time.Duration `json:"processes,omitempty"`
+	Deployment time.Duration `json:"deployment,omitempty"`
+	Hold       time.Duration `json:"hold,omitempty"` // includes gates
+	People     time.Duration `json:"people,omitempty"`
+}
+
+// Total returns the whole duration of the step.
+func (t StepTime) Total() time.Duration { return t.Processes + t.Deployment + t.Hold + t.People }
+
+// Times returns the duration of each step, as far as the log goes back.
+func (r *Record) Times() (times []StepTime) {
+	for i := 1; i < len(r.Log); i++ {
+		before, now := r.Log[i-1], r.Log[i]
+		if len(times) == 0 || times[len(times)-1].Step != now.Step {
+			times = append(times, StepTime{Step: now.Step})
+		}
+		t, took := &times[len(times)-1], now.At.Sub(before.At)
+		switch before.Status {
+		case Holding:
+			t.Hold += took
+		case Waiting, Paused, Failed, Aborted:
+			t.People += took
+		default:
+			if isDeployment(now.Step) {
+				t.Deployment += took
+			} else {
+				t.Processes += took
+			}
+		}
+	}
+	return times
+}
+
+func isDeployment(step string) bool {
+	for _, c := range sdk.Colors {
+		if step == (plan.Step{Kind: plan.DeployTo, Color: c}).String() {
+			return true
+		}
+	}
+	return false
+}

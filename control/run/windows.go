@@ -1,0 +1,29 @@
+package run
+
+import (
+	"context"
+	"slices"
+)
+
+// begin records that the present step has begun. If its runner dies, another one may then end the
+// step outside of the plan's time windows.
+func (r *Runner) begin(ctx context.Context, rec *Record) error {
+	if len(rec.plan.Caps.Windows) == 0 {
+		return nil
+	}
+	return r.editRunners(ctx, rec.Channel, func(d *runners) { d.Begun = rec.Revision })
+}
+
+// hasBegun reports whether the present step has begun before, in this process or another one.
+func (r *Runner) hasBegun(ctx context.Context, rec *Record) bool {
+	d, err := r.loadRunners(ctx, rec.Channel)
+	return err == nil && d.Begun > 0 && rec.isSameStepSince(d.Begun)
+}
+
+// isSameStepSince reports whether the release has stayed in its step since the revision. The step
+// may have been paused, or may have failed and been repeated.
+func (r *Record) isSameStepSince(revision int64) bool {
+	return !slices.ContainsFunc(r.Log, func(c Change) bool {
+		return c.Revision > revision && !slices.Contains([]Input{Pause, Resume, Fail, Retry, Override}, c.Input)
+	})
+}

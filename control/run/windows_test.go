@@ -1,0 +1,79 @@
+package run
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+)
+
+// The runner dies in a step, and the time window closes. Another runner ends the step, and begins
+// the next one only when the window opens again. A step that has not begun waits, too.
+func TestStepOutlivesItsWindow(t *testing.T) {
+	for name, tt := range map[string]struct {
+		dies time.Duration // after the end of the step before it
+		say  []Input       // after the end of the window
+		want plan.Kind     // the step that waits for the next window
+	}{
+		"in the step":         {settle + 2*time.Second, nil, plan.DeployTo},
+		"in the step, paused": {settle + 2*time.Second, []Input{Pause, Resume}, plan.DeployTo},
+		"in its gates":        {settle / 2, nil, plan.Close},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
+				ctx, kill := context.WithCancel(t.Context())
+				defer kill()
+				r := w.runner(WithObserver(func(c Change) {
+					if c.Step == "share blue=1 green=3" {
+						time.AfterFunc(tt.dies, kill)
+					}
+				}))
+				if _, err := r.Begin(t.Context(), shopPlan+`caps: {windows: [{from: "00:00", to: "00:10"}, {from: "01:00", to: "02:00"}]}`); err != nil {
+					t.Fatal(err)
+				}
+				_, _ = r.Run(ctx, "checkout")
+				<-time.After(20 * time.Minute)
+				for _, in := range tt.say {
+					if _, err := w.runner().Say(t.Context(), "checkout", in, ""); err != nil {
+						t.Fatal(err)
+					}
+				}
+				late, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+				defer cancel()
+				_, _ = w.runner().Run(late, "checkout")
+				rec, err := w.runner().Get(t.Context(), "checkout")
+				if err != nil || rec.Step().Kind != tt.want || rec.State.Status != Running || w.deployed() != "" {
+					t.Errorf("%v, outside of the window the release is %s at %s, deployed %q", err, rec.State.Status, rec.Step(), w.deployed())
+				}
+				next, cancel := context.WithTimeout(t.Context(), 2*time.Hour)
+				defer cancel()
+				if _, err := w.runner().Run(next, "checkout"); err != nil {
+					t.Fatal(err)
+				}
+				w.judgeCompleted(name)
+			})
+		})
+	}
+}
+
+func TestIsSameStepSince(t *testing.T) {
+	for text, want := range map[string]bool{
+		"":                       true,
+		"pause resume":           true,
+		"fail retry override":    true,
+		"done":                   false,
+		"pause resume done fail": false,
+		"abort done retry":       false,
+		"begin":                  false,
+	} {
+		rec := &Record{Log: []Change{{Revision: 7, Input: Done}}}
+		for i, in := range strings.Fields(text) {
+			rec.Log = append(rec.Log, Change{Revision: int64(8 + i), Input: Input(in)})
+		}
+		if got := rec.isSameStepSince(7); got != want {
+			t.Errorf("after %q: %v, want %v", text, got, want)
+		}
+	}
+}

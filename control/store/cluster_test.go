@@ -1,0 +1,212 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// testCluster is a cluster in one process with a fake clock. It has real clients and a backend in
+// memory.
+type testCluster struct {
+	t       *testing.T
+	ctx     context.Context
+	memory  *Memory
+	store   *Store
+	mu      sync.Mutex // guards events: controllers may run at the same time
+	events  []Event
+	clients map[string]*sdk.Client // by boot id
+	boots   int
+	cut     map[string]*atomic.Bool // by boot id: the process has lost its connection to the backend
+	skew    func(boot string) time.Duration
+}
+
+// inWorld runs f in a synctest bubble.
+func inWorld(t *testing.T, f func(t *testing.T, w *testCluster)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		w := &testCluster{t: t, ctx: t.Context(), memory: NewMemory(), clients: map[string]*sdk.Client{}, cut: map[string]*atomic.Bool{}}
+		w.store = New(w.memory, WithAuthor("ann@desk"), WithObserver(w.saw))
+		defer func() {
+			for boot := range w.clients {
+				w.stop(boot)
+			}
+		}()
+		f(t, w)
+	})
+}
+
+// start starts a process and returns its boot id.
+func (w *testCluster) start(service string, color sdk.Color, version string) string {
+	w.t.Helper()
+	boot := fmt.Sprintf("%s-%s-%d", service, color, w.boots+1)
+	w.run(sdk.Identity{Service: service, Color: color, Version: version, Host: "h-" + boot, Boot: boot})
+	return boot
+}
+
+// restart restarts a process on the same host.
+func (w *testCluster) restart(boot string) {
+	w.t.Helper()
+	id := w.clients[boot].Identity()
+	w.stop(boot)
+	<-time.After(time.Second)
+	w.run(sdk.Identity{Service: id.Service, Color: id.Color, Version: id.Version, Host: id.Host, Boot: boot + "-again"})
+}
+
+func (w *testCluster) run(id sdk.Identity) {
+	w.t.Helper()
+	w.boots++
+	id.PID = w.boots
+	skew := time.Duration(0)
+	if w.skew != nil {
+		skew = w.skew(id.Boot)
+	}
+	w.cut[id.Boot] = &atomic.Bool{}
+	c, err := sdk.NewClient(id, w.memory, sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""),
+		sdk.WithReporter(cuttable{w.memory.Reporter(), w.cut[id.Boot], skew}))
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.clients[id.Boot] = c
+}
+
+// cuttable is a reporter that drops all reports while cut is set. It adds skew to the time of each
+// report.
+type cuttable struct {
+	sdk.Reporter
+	cut  *atomic.Bool
+	skew time.Duration
+}
+
+func (c cuttable) Report(ctx context.Context, r sdk.Report) error {
+	if c.cut.Load() {
+		return errors.New("no connection")
+	}
+	r.At, r.Identity.Start = r.At.Add(c.skew), r.Identity.Start.Add(c.skew)
+	return c.Reporter.Report(ctx, r)
+}
+
+// lose cuts the connection of a process to the backend. The process continues to run.
+func (w *testCluster) lose(boot string) {
+	w.cut[boot].Store(true)
+	w.memory.RemoveAgent(boot)
+}
+
+func (w *testCluster) stop(boot string) {
+	w.t.Helper()
+	if err := w.clients[boot].Shutdown(context.Background()); err != nil {
+		w.t.Error(err)
+	}
+	delete(w.clients, boot)
+}
+
+// shop starts a gateway and two services with one process per colour, and creates the channel.
+func (w *testCluster) shop() (gateway string) {
+	w.t.Helper()
+	for _, svc := range []string{"order", "payment"} {
+		for _, c := range sdk.Colors {
+			w.start(svc, c, "v1")
+		}
+	}
+	gateway = w.start("gateway", sdk.Neutral, "v1")
+	if _, err := w.store.Create(w.ctx, "checkout", []string{"order", "payment"}); err != nil {
+		w.t.Fatal(err)
+	}
+	<-time.After(time.Minute) // all have reported
+	return gateway
+}
+
+// active does the same as shop and starts a release.
+func (w *testCluster) active() (gateway string) {
+	w.t.Helper()
+	gateway = w.shop()
+	if _, err := w.store.Activate(w.ctx, "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
+		w.t.Fatal(err)
+	}
+	return gateway
+}
+
+func (w *testCluster) doc() Doc {
+	w.t.Helper()
+	doc, err := w.store.Document(w.ctx, "checkout")
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return doc
+}
+
+func (w *testCluster) saw(e Event) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.events = append(w.events, e)
+}
+
+// said reports whether an event's text contains all of the words.
+func (w *testCluster) said(words ...string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, e := range w.events {
+		all := true
+		for _, word := range words {
+			all = all && strings.Contains(e.String(), word)
+		}
+		if all {
+			return true
+		}
+	}
+	return false
+}
+
+// log returns all events, one per line.
+func (w *testCluster) log() string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	var b strings.Builder
+	for _, e := range w.events {
+		b.WriteString(e.String() + "\n")
+	}
+	return b.String()
+}
+
+func (w *testCluster) counter(boot string) *sdk.Counter {
+	return w.clients[boot].Activity().Counter("checkout")
+}
+
+// later runs f after d.
+func (w *testCluster) later(d time.Duration, f func()) {
+	go func() {
+		<-time.After(d)
+		f()
+	}()
+}
+
+func mustFail[T error](t *testing.T, err error, words ...string) T {
+	t.Helper()
+	var zero T
+	got, ok := asType[T](err)
+	if !ok {
+		t.Fatalf("got error %v, want a %T", err, zero)
+	}
+	for _, word := range words {
+		if !strings.Contains(err.Error(), word) {
+			t.Errorf("got error %q, want %q in it", err, word)
+		}
+	}
+	return got
+}
+
+// report returns the report of a process of the channel checkout.
+func report(boot, service string, color sdk.Color, pid int, c sdk.ChannelReport) sdk.Report {
+	c.Channel = "checkout"
+	id := sdk.Identity{Service: service, Color: color, Boot: boot, Host: "host", PID: pid}
+	return sdk.Report{Identity: id, Seq: 1, Origin: sdk.FromSource, Channels: []sdk.ChannelReport{c}}
+}

@@ -1,0 +1,82 @@
+package store
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// HoldKind is the kind of a blocker.
+type HoldKind string
+
+// Blockers of a wait.
+const (
+	Missing    = HoldKind(fleet.Missing)       // has reported in this release, and disappeared without a goodbye or a successor
+	Short      = HoldKind(fleet.Short)         // there are fewer processes than required
+	Behind     = HoldKind(fleet.Behind)        // does not follow the revision yet
+	Blind      = HoldKind(fleet.Blind)         // follows the revision, but does not see all required instances yet
+	Differs    = HoldKind(fleet.Differs)       // has another document with the same revision
+	Busy       = HoldKind(fleet.Busy)          // has work of the colour in flight
+	Started    = HoldKind(certificate.Started) // has started work of the colour since the last check
+	Unreadable = HoldKind("unreadable")        // the process reports could not be read
+	Uncoloured = HoldKind("uncoloured")        // a process of the channel has no colour
+)
+
+// Blockers of a certificate. See [HoldKind].
+const (
+	Undrained  = HoldKind(certificate.Undrained)  // has consumer groups or jobs that run, or may run
+	Silent     = HoldKind(certificate.Silent)     // has consumer groups or jobs, but does not report their state
+	Unreported = HoldKind(certificate.Unreported) // the registry has instances without a process that reports
+	// Unregistered means that processes of the service report, but the registry that the store
+	// reads does not list any of its instances.
+	Unregistered = HoldKind(certificate.Unregistered)
+)
+
+// Hold is a blocker: one reason why a wait is not over.
+type Hold struct {
+	Kind    HoldKind  `json:"kind"`
+	Service string    `json:"service,omitempty"`
+	Color   sdk.Color `json:"color,omitempty"`
+	Host    string    `json:"host,omitempty"`
+	PID     int       `json:"pid,omitempty"`
+	Boot    string    `json:"boot,omitempty"`
+	Detail  string    `json:"detail,omitempty"`
+}
+
+// String returns the process, the kind and the details on one line.
+func (h Hold) String() string {
+	who := ""
+	if h.Service != "" {
+		who = h.Service + "/" + h.Color.String()
+	}
+	if h.Boot != "" {
+		who += fmt.Sprintf(" %s:%d [%s]", h.Host, h.PID, h.Boot)
+	}
+	parts := []string{who, string(h.Kind), h.Detail}
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " ")
+}
+
+func holdOf(id sdk.Identity, kind HoldKind, detail string) Hold {
+	return Hold{Kind: kind, Service: id.Service, Color: id.Color, Host: id.Host, PID: id.PID, Boot: id.Boot, Detail: detail}
+}
+
+// holdsOf returns the blockers in their released form, sorted.
+func holdsOf(blockers []fleet.Blocker) (holds []Hold) {
+	for _, b := range blockers {
+		holds = append(holds, holdOf(b.Process, HoldKind(b.Kind), b.Detail))
+	}
+	return sortHolds(holds)
+}
+
+func sortHolds(holds []Hold) []Hold {
+	slices.SortFunc(holds, func(a, b Hold) int {
+		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Color, b.Color),
+			cmp.Compare(a.Boot, b.Boot), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Detail, b.Detail))
+	})
+	return holds
+}

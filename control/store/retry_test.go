@@ -1,0 +1,122 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// refusing is a backend that returns an error until a given time.
+type refusing struct {
+	*Memory
+	err   error
+	until time.Time
+	tries int
+}
+
+func (b *refusing) fails() bool {
+	b.tries++
+	return b.err != nil && time.Now().Before(b.until)
+}
+
+func (b *refusing) Load(ctx context.Context, dataID string) (string, error) {
+	if b.fails() {
+		return "", b.err
+	}
+	return b.Memory.Load(ctx, dataID)
+}
+
+func (b *refusing) Publish(ctx context.Context, dataID, content, old string) error {
+	if b.fails() {
+		return b.err
+	}
+	return b.Memory.Publish(ctx, dataID, content, old)
+}
+
+// An operation survives a short outage of the backend between two publishes. It fails if the
+// backend was never available, refuses the request, or stays unavailable.
+func TestPatience(t *testing.T) {
+	away := errors.New("client not connected")
+	for _, c := range []struct {
+		name  string
+		err   error
+		lasts time.Duration
+		fresh bool // the backend has not responded to the store yet
+		fails bool
+		took  time.Duration // at most
+	}{
+		{name: "away for a moment", err: away, lasts: 20 * time.Second, took: 40 * time.Second},
+		{name: "never there", err: away, lasts: 20 * time.Second, fresh: true, fails: true},
+		{name: "stays away", err: away, lasts: time.Hour, fails: true, took: 35 * time.Second},
+		{name: "refuses", err: fmt.Errorf("no: %w", sdk.ErrPermanent), lasts: time.Hour, fails: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
+				w.active()
+				b := &refusing{Memory: w.memory, err: c.err, until: time.Now().Add(c.lasts)}
+				s := w.store
+				if c.fresh {
+					s = New(b)
+				}
+				s.backend = b
+				began := time.Now()
+				_, err := s.Share(w.ctx, "checkout", share(1, 3))
+				if (err != nil) != c.fails || c.fails && !errors.Is(err, c.err) {
+					t.Fatalf("%v, want an error: %t", err, c.fails)
+				}
+				if took := time.Since(began); took > c.took {
+					t.Errorf("took %v, want at most %v", took, c.took)
+				}
+				if said := strings.Count(w.log(), "trying again"); c.took > 0 && said != 1 {
+					t.Errorf("said %d times that it tries again, want once:\n%s", said, w.log())
+				}
+			})
+		})
+	}
+}
+
+// lagging is a backend that returns the previous document of a channel for a while after a
+// publish.
+type lagging struct {
+	*Memory
+	old   string
+	until time.Time
+}
+
+func (b *lagging) Load(ctx context.Context, dataID string) (string, error) {
+	if strings.HasPrefix(dataID, sdk.ChannelPrefix) && time.Now().Before(b.until) {
+		return b.old, nil
+	}
+	return b.Memory.Load(ctx, dataID)
+}
+
+func (b *lagging) Publish(ctx context.Context, dataID, content, old string) error {
+	err := b.Memory.Publish(ctx, dataID, content, old)
+	if err == nil && strings.HasPrefix(dataID, sdk.ChannelPrefix) {
+		b.old, b.until = old, time.Now().Add(20*time.Second)
+	}
+	return err
+}
+
+// An older document from a lagging read does not count as the publish of another author.
+func TestLaggingReadsAreNobodysPublish(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
+		w.active()
+		lost := w.start("order", sdk.Blue, "v1")
+		<-time.After(10 * time.Second)
+		w.store.backend = &lagging{Memory: w.memory}
+		w.cut[lost].Store(true)
+		go func() {
+			<-time.After(15 * time.Second)
+			w.cut[lost].Store(false)
+		}()
+		if _, err := w.store.Share(w.ctx, "checkout", share(1, 3)); err != nil {
+			t.Fatalf("%v\n%s", err, w.log())
+		}
+	})
+}

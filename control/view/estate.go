@@ -1,0 +1,50 @@
+package view
+
+import (
+	"context"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/foresight"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Estate returns the data that a preview of the channel's next release needs, and the reports of
+// all processes.
+func Estate(ctx context.Context, s *store.Store, channel string) (foresight.Estate, []sdk.Report, error) {
+	e := foresight.Estate{Now: time.Now()}
+	ix, err := s.Index(ctx)
+	if err != nil {
+		return e, nil, err
+	}
+	doc, err := s.Document(ctx, channel)
+	if err != nil {
+		return e, nil, err
+	}
+	e.Channel = doc.Channel
+	reports, err := s.Agents(ctx)
+	if err != nil {
+		return e, nil, err
+	}
+	e.Jitter = ReleaseJitter(ix.Settings, reports)
+	e.Processes, e.Neutral = map[string]sdk.PerColor[int]{}, map[string]int{}
+	for i := range reports {
+		id := reports[i].Identity
+		switch n := e.Processes[id.Service]; {
+		case !doc.Has(id.Service) || id.Lane != "":
+		case id.Color == sdk.Neutral:
+			e.Neutral[id.Service]++
+		default:
+			e.Processes[id.Service] = n.With(id.Color, n.Of(id.Color)+1)
+		}
+	}
+	return e, reports, nil
+}
+
+// ReleaseJitter returns the maximum random delay of a release that begins now.
+func ReleaseJitter(s sdk.Settings, reports []sdk.Report) time.Duration {
+	if s.JitterMax != nil {
+		return s.Jitter()
+	}
+	return store.AdviseJitter(len(reports))
+}

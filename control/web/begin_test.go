@@ -1,0 +1,281 @@
+package web
+
+import (
+	"fmt"
+	"html"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+var planText = regexp.MustCompile(`(?s)<textarea[^>]*>(.*?)</textarea>`)
+
+// planOn returns the plan from the page that begins a release.
+func planOn(t *testing.T, page string) string {
+	t.Helper()
+	found := planText.FindStringSubmatch(page)
+	if found == nil {
+		t.Fatalf("there is no plan\n%s", page)
+	}
+	return html.UnescapeString(found[1])
+}
+
+func (e *testPanel) record() *run.Record {
+	e.t.Helper()
+	rec, err := run.NewRunner(e.store).Get(e.t.Context(), "checkout")
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	return rec
+}
+
+// A user begins a release in the browser and the panel runs it. After a restart, the next panel
+// continues the release.
+func TestPanelRunsReleases(t *testing.T) {
+	quick := WithRuns(run.WithPoll(time.Millisecond), run.WithAuthor("the-panel"))
+	e := newTestPanel(t, quick)
+	b := e.browser()
+	page := b.get("/channels/checkout/begin?pattern=quick&color=green&release=r7")
+	for _, want := range []string{"Takes at least", "Risks", "drain green and certify it"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page does not say %q\n%s", want, page)
+		}
+	}
+	text := planOn(t, page) + "gates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]\n"
+	form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {strings.ReplaceAll(text, "\n", "\r\n")}, "do": {"begin"}}
+	if status, body := b.post("/channels/checkout/begin", form); status != http.StatusSeeOther {
+		t.Fatalf("%d\n%s", status, body)
+	}
+	eventually.True(t, "the release to wait for the deployment", func() bool { return e.record().State.Status == run.Waiting })
+	rec := e.record()
+	if rec.Release() != "r7" || rec.First() != sdk.Green || rec.Log[0].By != "local" || rec.Log[len(rec.Log)-1].By != "the-panel" {
+		t.Errorf("got %s, %s first, %v", rec.Release(), rec.First(), rec.Log)
+	}
+	if status, body := b.post("/channels/checkout/begin", form); status != http.StatusConflict || !strings.Contains(body, "a release runs already") {
+		t.Errorf("a second one: %d\n%s", status, body)
+	}
+
+	e.panel.Close()
+	if _, err := run.NewRunner(e.store).Say(t.Context(), "checkout", run.Continue, ""); err != nil {
+		t.Fatal(err)
+	}
+	next, err := New(e.store, quick, WithPoll(10*time.Millisecond), WithLogger(slog.New(slog.DiscardHandler)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer next.Close()
+	eventually.True(t, "the next panel to run the release", func() bool {
+		alive, err := run.NewRunner(e.store).HasRunner(t.Context(), e.record())
+		return alive && err == nil
+	})
+}
+
+// A release that began while the panel was still busy with the channel runs as soon as the panel is
+// free.
+func TestPanelRunsReleaseLater(t *testing.T) {
+	e := newTestPanel(t, WithRuns(run.WithPoll(time.Millisecond)))
+	if !e.panel.runs.take("checkout") {
+		t.Fatal("the panel is busy before the release")
+	}
+	b := e.browser()
+	form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {planOn(t, b.get("/channels/checkout/begin"))}, "do": {"begin"}}
+	if status, body := b.post("/channels/checkout/begin", form); status != http.StatusSeeOther {
+		t.Fatalf("%d\n%s", status, body)
+	}
+	e.panel.runs.leave("checkout")
+	e.look()
+	eventually.True(t, "the panel to run the release", func() bool {
+		alive, err := run.NewRunner(e.store).HasRunner(t.Context(), e.record())
+		return alive && err == nil
+	})
+}
+
+// say presses a button on the page of the release, confirms, and waits until the release stops
+// again.
+func (e *testPanel) say(b *browser, in run.Input) {
+	e.t.Helper()
+	rec := e.record()
+	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "confirm": {"checkout"}}
+	e.look()
+	if page := b.get("/channels/checkout"); !strings.Contains(page, `id="say-`+string(in)+`"`) {
+		e.t.Fatalf("there is no button %s\n%s", in, page)
+	}
+	if status, body := b.post("/channels/checkout/say/"+string(in), form); status != http.StatusSeeOther {
+		e.t.Fatalf("%s: %d\n%s", in, status, body)
+	}
+	eventually.True(e.t, fmt.Sprintf("the release to go on after %s at %s", in, rec.Step()), func() bool {
+		now := e.record()
+		return now.Revision > rec.Revision && (now.State.Over() || now.State.Status == run.Waiting || now.State.Status == run.Aborted)
+	})
+}
+
+// A user runs a whole release in the browser, with an abort and a retry in the middle.
+func TestReleaseByClicks(t *testing.T) {
+	e := newTestPanel(t, WithRuns(run.WithPoll(time.Millisecond)))
+	b := e.browser()
+	text := strings.Replace(planOn(t, b.get("/channels/checkout/begin?pattern=stepped")), "[1, 10, 50]", "[10]", 1) +
+		"gates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]\n"
+	form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {text}, "do": {"begin"}}
+	if status, body := b.post("/channels/checkout/begin", form); status != http.StatusSeeOther {
+		t.Fatalf("%d\n%s", status, body)
+	}
+	eventually.True(t, "the first stop", func() bool { return e.record().State.Status == run.Waiting })
+	aborted := false
+	for stops := 0; !e.record().State.Over(); stops++ {
+		rec := e.record()
+		switch step := rec.Step(); {
+		case stops > 20:
+			t.Fatalf("the release does not end: %v", rec.Log)
+		case step.Phase == plan.Ramping && !aborted:
+			aborted = true
+			e.say(b, run.Abort)
+			e.say(b, run.Retry)
+			continue
+		case step.Kind == plan.Person && step.Phase != plan.Verifying:
+			e.deploy(step.Color)
+		}
+		e.say(b, run.Continue)
+	}
+	doc, err := e.store.Document(t.Context(), "checkout")
+	if rec := e.record(); err != nil || rec.State.Status != run.Completed || doc.IsActive() || !aborted {
+		t.Errorf("the release is %s, the channel %+v, %v", rec.State.Status, doc.Channel, err)
+	}
+}
+
+// The panel does not take over a release that another process may run.
+func TestPanelLeavesReleases(t *testing.T) {
+	e := newTestPanel(t, WithRuns(run.WithPoll(time.Millisecond)))
+	e.begin(nil) // no heartbeat: a process of an earlier version may run it
+	e.look()
+	e.look()
+	if alive, err := run.NewRunner(e.store).HasRunner(t.Context(), e.record()); alive || err != nil {
+		t.Errorf("the panel has taken it over, %v", err)
+	}
+	if page := e.browser().get("/channels/checkout"); !strings.Contains(page, "<code>bluegreen run checkout</code>") {
+		t.Errorf("the page does not say how to run it\n%s", page)
+	}
+}
+
+// The page shows the error in a plan and keeps the typed text.
+func TestWrongPlans(t *testing.T) {
+	e := newTestPanel(t)
+	b := e.browser()
+	good := planOn(t, b.get("/channels/checkout/begin"))
+	for name, tt := range map[string]struct{ text, want string }{
+		"a typing error":  {strings.Replace(good, "ramp:", "rampe:", 1), "rampe"},
+		"another channel": {strings.Replace(good, "checkout", "shop", 1), "want checkout"},
+		"a bad value":     {strings.Replace(good, "[5, 25", "[50, 25", 1), "want rising shares"},
+		"no plan":         {"hello", "plan"},
+	} {
+		form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {tt.text}, "do": {"begin"}}
+		status, body := b.post("/channels/checkout/begin", form)
+		if status != http.StatusUnprocessableEntity || !strings.Contains(html.UnescapeString(body), tt.want) || planOn(t, body) != tt.text {
+			t.Errorf("%s: %d, want %q\n%s", name, status, tt.want, body)
+		}
+	}
+}
+
+// A release does not begin if the channel has changed since the page was shown.
+func TestBeginOnOlderRevision(t *testing.T) {
+	e := newTestPanel(t)
+	b := e.browser()
+	form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {planOn(t, b.get("/channels/checkout/begin"))}, "do": {"begin"}}
+	if _, err := e.store.Configure(t.Context(), "checkout", store.Basics{Services: []string{"order"}}); err != nil {
+		t.Fatal(err)
+	}
+	if status, body := b.post("/channels/checkout/begin", form); status != http.StatusConflict || !strings.Contains(body, "revision 2 came after revision 1") {
+		t.Errorf("%d\n%s", status, body)
+	}
+}
+
+// Only an admin may begin a plan with commands, unless it is the plan of the last release. A panel
+// without a login that runs releases accepts no plan with commands.
+func TestCommandsNeedAdmin(t *testing.T) {
+	with, secrets := tokens(t)
+	for _, tt := range []struct {
+		name string
+		opts []Option
+		role Role
+		last bool // the same plan ran before
+		want int
+	}{
+		{"operator", []Option{with}, Operator, false, http.StatusForbidden},
+		{"admin", []Option{with}, Admin, false, http.StatusSeeOther},
+		{"operator, as last time", []Option{with}, Operator, true, http.StatusSeeOther},
+		{"without a login", nil, Nobody, false, http.StatusSeeOther},
+		{"without a login, with runs", []Option{WithRuns()}, Nobody, false, http.StatusForbidden},
+	} {
+		e := newTestPanel(t, tt.opts...)
+		if tt.last {
+			e.begin(func(s *run.State) { *s = run.State{Status: run.Completed} })
+		}
+		b := e.browser()
+		if tt.role > Nobody {
+			b.signIn(secrets[tt.role])
+		}
+		form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {strings.Replace(brief, "r1", "r2", 1)}, "do": {"begin"}}
+		if status, body := b.post("/channels/checkout/begin", form); status != tt.want {
+			t.Errorf("%s: %d, want %d\n%s", tt.name, status, tt.want, body)
+		}
+	}
+}
+
+// All patterns are valid plans without commands.
+func TestPatterns(t *testing.T) {
+	for _, is := range patterns(nil) {
+		p, err := plan.Parse(planOf(is, "checkout", "r1", sdk.Green, nil))
+		if err == nil {
+			err = p.Validate()
+		}
+		if err != nil || !isHarmless(p) || p.First != sdk.Green {
+			t.Errorf("%s: %v", is, err)
+		}
+	}
+}
+
+// A user creates and changes a channel in the browser. The services come from the registry.
+func TestChannelForm(t *testing.T) {
+	e := newTestPanel(t)
+	e.report()
+	b := e.browser()
+	if page := b.get("/create"); !strings.Contains(page, `value="payment"`) || !strings.Contains(page, "also in checkout") {
+		t.Errorf("the services are not offered\n%s", page)
+	}
+	if status, body := b.post("/create", url.Values{"name": {"shop"}}); status != http.StatusUnprocessableEntity || !strings.Contains(body, "at least one") {
+		t.Errorf("without services: %d\n%s", status, body)
+	}
+	if status, body := b.post("/create", url.Values{"name": {"a b"}, "service": {"cart"}}); status != http.StatusUnprocessableEntity || !strings.Contains(body, `value="cart"`) {
+		t.Errorf("a bad name: %d\n%s", status, body)
+	}
+	if status, body := b.post("/create", url.Values{"name": {"shop"}, "service": {"order"}, "others": {"cart，ledger"}}); status != http.StatusSeeOther {
+		t.Fatalf("%d\n%s", status, body)
+	}
+	if page := b.get("/channels/shop/begin"); !strings.Contains(page, "no process reports as cart or ledger") {
+		t.Errorf("the page does not warn of services without processes\n%s", page)
+	}
+	doc, err := e.store.Document(t.Context(), "shop")
+	if err != nil || !reflect.DeepEqual(doc.Services, []string{"order", "cart", "ledger"}) {
+		t.Fatalf("got %+v, %v", doc.Channel, err)
+	}
+	form := url.Values{"at": {fmt.Sprint(doc.Revision)}, "service": {"cart"}, "empty": {"fail"}}
+	if status, body := b.post("/channels/shop/edit", form); status != http.StatusSeeOther {
+		t.Fatalf("%d\n%s", status, body)
+	}
+	if doc, err = e.store.Document(t.Context(), "shop"); err != nil || len(doc.Services) != 1 || doc.WhenEmpty != sdk.Fail {
+		t.Errorf("got %+v, %v", doc.Channel, err)
+	}
+	if status, body := b.post("/channels/shop/edit", form); status != http.StatusConflict || !strings.Contains(body, "by local (configure)") {
+		t.Errorf("on an older revision: %d\n%s", status, body)
+	}
+}

@@ -1,0 +1,259 @@
+package web
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/cookiejar"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+const brief = `apiVersion: bluegreen/v1
+channel: checkout
+release: r1
+first: blue
+deploy: {manual: true}
+ramp: {steps: [10], hold: 1h}
+gates: [{name: errors, command: "true"}]
+`
+
+// testPanel is a panel with a backend in memory and simulated processes, which only send reports.
+type testPanel struct {
+	t      *testing.T
+	memory *store.Memory
+	store  *store.Store
+	panel  *Panel
+	server *httptest.Server
+	code   [3]atomic.Int64 // deployments, by colour
+	name   string          // suffix of the version and the host that the processes report
+}
+
+// obedient is a backend whose processes follow each publish at once.
+type obedient struct {
+	*store.Memory
+	e *testPanel
+}
+
+// Publish implements [store.Backend].
+func (o obedient) Publish(ctx context.Context, dataID, content, old string) error {
+	err := o.Memory.Publish(ctx, dataID, content, old)
+	if err == nil && (dataID == sdk.ChannelDataID("checkout") || dataID == sdk.IndexDataID) {
+		o.e.report()
+	}
+	return err
+}
+
+// newTestPanel creates the channel checkout with the services order and payment, with two processes
+// each, and serves the panel.
+func newTestPanel(t *testing.T, opts ...Option) *testPanel {
+	t.Helper()
+	e := newBareEstate(t, opts...)
+	e.server = httptest.NewServer(e.panel)
+	t.Cleanup(func() {
+		e.panel.Close()
+		e.server.Close()
+	})
+	return e
+}
+
+func newBareEstate(t *testing.T, opts ...Option) *testPanel {
+	t.Helper()
+	e := &testPanel{t: t, memory: store.NewMemory()}
+	e.store = store.New(obedient{e.memory, e}, store.WithAuthor("ann"), store.WithPoll(time.Millisecond), store.WithSettle(0), store.WithQuiet(0))
+	if _, err := e.store.Create(t.Context(), "checkout", []string{"order", "payment"}); err != nil {
+		t.Fatal(err)
+	}
+	p, err := New(e.store, append([]Option{WithPoll(10 * time.Millisecond), WithLogger(slog.New(slog.DiscardHandler))}, opts...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e.panel = p
+	return e
+}
+
+// report makes all processes follow the current rules of the channel.
+func (e *testPanel) report() {
+	ctx := context.Background()
+	text, err := e.memory.Load(ctx, sdk.ChannelDataID("checkout"))
+	if err != nil || text == "" {
+		return
+	}
+	ch, err := sdk.ParseChannel(text)
+	if err != nil {
+		e.t.Error(err)
+		return
+	}
+	for i, service := range []string{"order", "payment"} {
+		for _, c := range sdk.Colors {
+			r := agent(ch, sdk.DocumentHash(text), service, c, i, e.name)
+			if n := e.code[c].Load(); n > 0 {
+				r.Identity.Boot += fmt.Sprint("-", n)
+				r.Identity.Version, r.Identity.Start = "v2", time.Now()
+			}
+			e.memory.PutAgent(r)
+		}
+	}
+}
+
+// deploy restarts the processes of a colour with new code.
+func (e *testPanel) deploy(c sdk.Color) {
+	e.t.Helper()
+	old, err := e.store.Agents(e.t.Context())
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	e.code[c].Add(1)
+	for _, r := range old {
+		if r.Identity.Color == c {
+			e.memory.RemoveAgent(r.Identity.Boot)
+		}
+	}
+	e.report()
+}
+
+func agent(ch *sdk.Channel, hash, service string, c sdk.Color, n int, name string) sdk.Report {
+	return sdk.Report{
+		Identity: sdk.Identity{Service: service, Color: c, Version: "v1" + name, Host: "h" + name, PID: n, Boot: fmt.Sprintf("%s-%s-%d", service, c, n)},
+		Seq:      10 * ch.Revision, At: time.Now(), Index: 1 << 30, Caps: []string{"rpc"},
+		Channels: []sdk.ChannelReport{{Channel: ch.Name, Revision: ch.Revision, Hash: hash, Converged: ch.Revision}},
+	}
+}
+
+// begin stores a new release. If change is set, it also changes the state of the release.
+func (e *testPanel) begin(change func(*run.State)) *run.Record {
+	e.t.Helper()
+	r := run.NewRunner(e.store, run.WithAuthor("ann"))
+	rec, err := r.Begin(e.t.Context(), brief)
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	return e.move(rec, change)
+}
+
+func (e *testPanel) move(rec *run.Record, change func(*run.State)) *run.Record {
+	e.t.Helper()
+	if change != nil {
+		change(&rec.State)
+	}
+	text, err := sdk.Render(rec)
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	e.memory.Put(run.Prefix+"checkout", text)
+	if rec, err = run.NewRunner(e.store).Get(e.t.Context(), "checkout"); err != nil {
+		e.t.Fatal(err)
+	}
+	return rec
+}
+
+// look waits until the panel has read all earlier changes.
+func (e *testPanel) look() { e.panel.poller.get(e.t.Context(), since(time.Now())) }
+
+// browser is an HTTP client that keeps cookies and does not follow redirects.
+type browser struct {
+	t      *testing.T
+	base   string
+	client *http.Client
+	header http.Header
+}
+
+func (e *testPanel) browser() *browser {
+	e.t.Helper()
+	jar, err := cookiejar.New(nil)
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	transport := &http.Transport{}
+	e.t.Cleanup(transport.CloseIdleConnections)
+	return &browser{e.t, e.server.URL, &http.Client{
+		Jar: jar, Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}, http.Header{}}
+}
+
+// with returns a copy of the browser with an additional header.
+func (b *browser) with(name, value string) *browser {
+	next := *b
+	next.header = b.header.Clone()
+	next.header.Set(name, value)
+	return &next
+}
+
+func (b *browser) do(method, path string, form url.Values) (*http.Response, string) {
+	b.t.Helper()
+	req, err := http.NewRequestWithContext(b.t.Context(), method, b.base+path, strings.NewReader(form.Encode()))
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	req.Header = b.header.Clone()
+	if host := req.Header.Get("Host"); host != "" {
+		req.Host = host
+	}
+	if method == http.MethodPost {
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	}
+	res, err := b.client.Do(req)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	defer res.Body.Close()
+	body, err := io.ReadAll(res.Body)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return res, string(body)
+}
+
+func (b *browser) get(path string) string {
+	b.t.Helper()
+	res, body := b.do(http.MethodGet, path, nil)
+	if res.StatusCode != http.StatusOK {
+		b.t.Fatalf("GET %s: %s\n%s", path, res.Status, body)
+	}
+	return body
+}
+
+func (b *browser) post(path string, form url.Values) (status int, body string) {
+	b.t.Helper()
+	res, body := b.do(http.MethodPost, path, form)
+	return res.StatusCode, body
+}
+
+// ask passes a request to the panel without a network connection and returns the status. Tests on
+// a fake clock need this.
+func (e *testPanel) ask(path, contentType, secret, body string) int {
+	e.t.Helper()
+	req := httptest.NewRequestWithContext(e.t.Context(), http.MethodPost, path, strings.NewReader(body))
+	req.Header.Set("Content-Type", contentType)
+	if secret != "" {
+		req.Header.Set("Authorization", "Bearer "+secret)
+	}
+	rec := httptest.NewRecorder()
+	e.panel.ServeHTTP(rec, req)
+	return rec.Code
+}
+
+// tokens returns an option with one token for each role, and the secrets by role.
+func tokens(t *testing.T) (Option, map[Role]string) {
+	t.Helper()
+	var all []Token
+	secrets := map[Role]string{}
+	for r := Viewer; r <= Admin; r++ {
+		token, secret, err := NewToken("the-"+r.String(), r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all, secrets[r] = append(all, token), secret
+	}
+	return WithTokens(all...), secrets
+}
