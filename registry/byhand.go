@@ -12,41 +12,43 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrRegistered is returned by [Follow] for a service that the naming client has
-// registered already. A connection to Nacos has one slot per service: the second
-// registration would take the place of the first.
+// ErrRegistered is returned by [Follow] for a service that the naming client has already
+// registered. A connection to Nacos has one slot per service, so a second registration would
+// replace the first one.
 var ErrRegistered = errors.New("the naming client has registered this service already: give all its instances to one call")
 
-// DefaultFarewell is how long a shutdown waits after the records of [Follow]
-// were taken back: Nacos tells callers half a second later.
+// DefaultFarewell is the time for which a shutdown waits after it has removed the records of
+// [Follow]. Nacos notifies the callers half a second after the removal.
 const DefaultFarewell = time.Second
 
-// followed holds the naming clients that [Follow] has decorated, until they are
-// shut down.
+// followed holds the naming clients that [Follow] has decorated, until they are shut down.
 var followed struct {
 	sync.Mutex
 	by map[naming_client.INamingClient]*Naming
 }
 
-// Follow registers instances that a program of its own makes known in Nacos (an
-// HTTP server, gRPC), and lets them follow the rules: enabled flag, weight and
-// metadata are what the rules say, at the first write and after each change of
-// the rules, until [sdk.Client.Shutdown] takes them back. What the params say of
-// the weight holds only for a process without a colour; whether they say enabled,
-// healthy and ephemeral does not matter: they are.
+// Follow registers instances that a program registers in Nacos itself, such as those of an HTTP or
+// gRPC server, and makes them follow the rules. The rules determine enabled flag, weight and
+// metadata at the first write and after each change, until [sdk.Client.Shutdown] removes the
+// instances.
 //
-// It waits up to 3 s for the rules, so that the first registration is right at
-// once. Call it when the server listens, and after the hook that stops the server
-// (sdk.StopRPC), so that a shutdown takes the instances back first.
+// The weight in the params applies until the rules set one, see [Wanted]. For a process without a
+// colour it always applies. Follow ignores Enable, Healthy and Ephemeral in the params, and treats
+// them as true.
 //
-// Several instances of one service, such as two ports, belong into one call. For
-// further services call it again with the same naming client or with the result;
-// a service that it has already is refused with [ErrRegistered]. The naming client
-// is the caller's to close, after the client's Shutdown. Give [WithServers] as well.
+// Follow waits up to 3 s for the rules, so that the first registration already follows them. Call
+// it when the server listens, and after you have registered the hook that stops the server
+// (sdk.StopRPC): a shutdown then removes the instances first.
+//
+// Put several instances of one service, such as two ports, into one call. For other services, call
+// Follow again with the same naming client or with the result. It returns [ErrRegistered] for a
+// service that is already registered. Only the first call for a naming client uses opts, which
+// should contain [WithServers]. The caller closes the naming client, after the Shutdown of the
+// SDK's client.
 func Follow(client *sdk.Client, inner naming_client.INamingClient, instances []vo.RegisterInstanceParam, opts ...Option) (*Naming, error) {
 	records, err := byService(instances)
 	if err != nil {
@@ -58,7 +60,7 @@ func Follow(client *sdk.Client, inner naming_client.INamingClient, instances []v
 	n := decorated(client, inner, opts)
 	for i, r := range records {
 		if _, err := n.register(r); err != nil {
-			_ = n.withdraw(r) // Nacos has none of it, or it is the one registered before
+			_ = n.withdraw(r) // Nacos does not have the record, or still has the earlier registration of the service
 			for _, done := range records[:i] {
 				err = errors.Join(err, n.withdraw(done))
 			}
@@ -68,8 +70,8 @@ func Follow(client *sdk.Client, inner naming_client.INamingClient, instances []v
 	return n, nil
 }
 
-// decorated returns the one decoration of a naming client, or the client itself
-// if it is one.
+// decorated returns the decorated form of a naming client, and creates it at the first call. If
+// inner is itself a [Naming], it returns inner.
 func decorated(client *sdk.Client, inner naming_client.INamingClient, opts []Option) *Naming {
 	if n, ok := inner.(*Naming); ok {
 		return n
@@ -97,7 +99,7 @@ func decorated(client *sdk.Client, inner naming_client.INamingClient, opts []Opt
 	return n
 }
 
-// byService makes a record of all instances of each service, in the order given.
+// byService returns one record per service with all its instances, in the given order.
 func byService(instances []vo.RegisterInstanceParam) ([]*record, error) {
 	if len(instances) == 0 {
 		return nil, errors.New("no instances")
@@ -134,7 +136,8 @@ func byService(instances []vo.RegisterInstanceParam) ([]*record, error) {
 	return records, nil
 }
 
-// withdraw takes a record back that this process is not to have after all.
+// withdraw removes a record after a failed [Follow]. It does nothing if another record has the same
+// name.
 func (n *Naming) withdraw(r *record) error {
 	n.write.Lock()
 	defer n.write.Unlock()
@@ -150,20 +153,19 @@ func (n *Naming) withdraw(r *record) error {
 	return n.takeBack(r)
 }
 
-// WithServers tells where the registry is, with what the naming client was made
-// with: before this process disables itself it looks there whether the other
-// colour lives, on a connection of its own, and not at what a subscription was
-// told last.
+// WithServers sets the address of the registry. Pass the same values that created the naming
+// client. Before the process disables its own instances, it checks that the other colour is live.
+// With this option it reads the registry itself on a separate connection, and does not rely on the
+// last push to a subscription.
 func WithServers(servers []constant.ServerConfig, client constant.ClientConfig) Option {
 	return WithReader(func() (Reader, error) {
 		return naming.Open(append([]constant.ServerConfig(nil), servers...), client)
 	})
 }
 
-// WithFarewell sets how long a shutdown waits after it has taken the records
-// back, so that callers have heard of it before the program stops to answer. The
-// default is 0 for [Decorate] (frameworks wait by themselves), and
-// [DefaultFarewell] for [Follow].
+// WithFarewell sets how long a shutdown waits after it has removed the records. In this time the
+// callers learn of the removal, while the program still responds. The default is 0 for [Decorate],
+// because frameworks wait themselves, and [DefaultFarewell] for [Follow].
 func WithFarewell(d time.Duration) Option {
 	return optionFunc(func(c *config) { c.farewell = d })
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// byHand is an HTTP server's instance as little as it can say of itself.
+// byHand returns the minimal registration of an HTTP server's instance.
 func byHand(name string, port uint64) vo.RegisterInstanceParam {
 	return vo.RegisterInstanceParam{ServiceName: name, Ip: "10.0.0.1", Port: port}
 }
@@ -78,7 +78,7 @@ func TestFollowFollows(t *testing.T) {
 	})
 }
 
-// A drift of the second port is one as well.
+// A difference at the second port is repaired, too.
 func TestFollowReconcilesEachPort(t *testing.T) {
 	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
 		f := newFake()
@@ -153,8 +153,7 @@ func TestFollowErrors(t *testing.T) {
 	})
 }
 
-// Callers hear of a deregistration half a second later: the program must answer
-// until then.
+// Callers learn of a deregistration half a second later. The program must respond until then.
 func TestFollowSaysFarewell(t *testing.T) {
 	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
 		f := newFake()

@@ -1,14 +1,12 @@
-// Package registry makes this process's own records in Nacos follow the traffic
-// rules.
+// Package registry makes this process's own records in Nacos follow the traffic rules.
 //
-// [Decorate] wraps the nacos-sdk-go naming client that a framework registers
-// with. Every registration leaves with the enabled flag, weights and metadata
-// that the rules ask for, the first one included: a process of a drained colour
-// is born disabled. When the rules change, each record is written once, after a
-// random delay, and only if something about it changes.
+// [Decorate] wraps the nacos-sdk-go naming client that a framework registers with. Every
+// registration has the enabled flag, weights and metadata that the rules require, including the
+// first one: a process of a drained colour starts disabled. When the rules change, the process
+// writes each record at most once, after a random delay, and only if the record changes.
 //
-// What a record should say is the pure function [Wanted].
+// The function [Wanted] calculates the required state of a record. It is a pure function.
 //
-// Programs that use dubbo-go need nothing of this package: rpc.Install sets it
-// up. The package knows nacos-sdk-go and no RPC framework.
+// Programs with dubbo-go do not use this package directly, because rpc.Install sets it up. The
+// package depends on nacos-sdk-go, but on no RPC framework.
 package registry

@@ -16,8 +16,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// An HTTP server that registers itself follows the rules: it is born drained if its
-// colour is, and Client.Shutdown takes it back before the server stops.
+// An HTTP server that registers itself follows the rules. It starts disabled if its colour is
+// drained, and Client.Shutdown removes its registration before the server stops.
 func ExampleFollow() {
 	client, err := nacos.Start("stock", nacos.Config{Address: "127.0.0.1:8848"})
 	if err != nil {

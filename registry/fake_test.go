@@ -18,22 +18,25 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m, goleak.IgnoreCurrent()) // what nacos-sdk-go starts when it is linked
+	goleak.VerifyTestMain(m, goleak.IgnoreCurrent()) // ignores the goroutines that nacos-sdk-go starts when it is linked
 }
 
-// fake is a registry in memory, as one client sees it.
+// fake is an in-memory registry from the view of one client.
 type fake struct {
 	naming_client.INamingClient
 
 	mu      sync.Mutex
 	records map[string][]vo.RegisterInstanceParam // by service
 	others  map[string][]model.Instance           // of other clients
-	overlay map[string]float64                    // service → weight set on the console
+	overlay map[string]float64                    // service → weight set in the console
 	writes  int
 	fail    error
-	lost    error // of a write that has happened
+	lost    error // returned by a write that was executed
 	refuse  bool
-	closed  bool
+	// forbidden makes the registry refuse to list instances. nacos-sdk-go returns an empty list in
+	// this case.
+	forbidden bool
+	closed    bool
 }
 
 func newFake() *fake {
@@ -74,7 +77,7 @@ func (f *fake) DeregisterInstance(p vo.DeregisterInstanceParam) (bool, error) {
 func (f *fake) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.Instance, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.fail != nil {
+	if f.fail != nil || f.forbidden {
 		return nil, f.fail
 	}
 	list := append([]model.Instance(nil), f.others[p.ServiceName]...)
@@ -89,6 +92,16 @@ func (f *fake) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.Instanc
 		list = append(list, model.Instance{Ip: r.Ip, Port: r.Port, Weight: w, Enable: true, Healthy: true, Metadata: r.Metadata})
 	}
 	return list, nil
+}
+
+// GetService returns a service without a name if the server has refused to list the service.
+func (f *fake) GetService(p vo.GetServiceParam) (model.Service, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.forbidden {
+		return model.Service{}, nil
+	}
+	return model.Service{Name: p.ServiceName}, nil
 }
 
 func (f *fake) CloseClient() { f.closed = true }
@@ -115,7 +128,7 @@ func (f *fake) set(change func(*fake)) {
 	change(f)
 }
 
-// bench is a process with one record, under synctest.
+// bench is a process with one record in a synctest bubble.
 type bench struct {
 	t      *testing.T
 	fake   *fake
@@ -130,8 +143,8 @@ const (
 	jitter  = 5 * time.Second
 )
 
-// inBubble runs a test with a blue process of service order that has the given
-// first rules (nil: the source does not answer).
+// inBubble runs a test with a blue process of the service order. first contains the first rules;
+// with nil, the source is unavailable.
 func inBubble(t *testing.T, first *sdk.Channel, test func(*bench)) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &bench{t: t, fake: newFake()}
@@ -177,7 +190,7 @@ func (b *bench) publish(ch *sdk.Channel) {
 	b.source.Put(sdk.IndexDataID, index)
 }
 
-// after lets time pass.
+// after lets the given time pass.
 func (b *bench) after(d time.Duration) {
 	time.Sleep(d) // in the bubble
 	synctest.Wait()

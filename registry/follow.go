@@ -13,17 +13,18 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const (
-	retryFirst = time.Second // first pause after a failed write
+	retryFirst = time.Second // pause after the first failed write; doubled after each further one
 	retryMax   = 30 * time.Second
-	heldPause  = 3 * time.Second // between two looks whether the other colour lives
-	settleTime = 3 * time.Second // after a write, before the registry is expected to show it
+	heldPause  = 3 * time.Second // between two checks whether the other colour is live
+	settleTime = 3 * time.Second // after a write, until the registry is expected to show it
 )
 
-// follow is the one goroutine that writes records after the rules have changed.
+// follow runs the only goroutine that writes records after a change of the rules.
 func (n *Naming) follow(ctx context.Context) {
 	defer close(n.done)
 	look := &looker{open: n.cfg.reader, fallback: n.INamingClient}
@@ -36,17 +37,20 @@ func (n *Naming) follow(ctx context.Context) {
 	verify := time.NewTimer(time.Hour)
 	verify.Stop()
 	defer verify.Stop()
-	pending, retry := false, retryFirst
+	pending, bound := false, time.Duration(0) // bound: upper limit of the random delay of the pending write
+	var retry backoff
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-n.wake:
 			n.checkAssumed(look)
+			n.joinWeights(look)
 			n.letGo()
-			if !pending && len(n.outdated()) > 0 {
-				pending = true
-				due.Reset(n.cfg.jitter(n.client.Rules().Jitter(n.client.Identity().Service)))
+			limit := n.delayLimit()
+			if (!pending || retry.isObsolete(n.cause()) || retry.pause == 0 && limit < bound) && len(n.outdated()) > 0 {
+				pending, bound, retry = true, limit, backoff{}
+				due.Reset(n.cfg.jitter(limit))
 			}
 			continue
 		case <-tick.C:
@@ -60,23 +64,51 @@ func (n *Naming) follow(ctx context.Context) {
 		case <-due.C:
 		}
 		pending = false
+		cause := n.cause()
 		switch again := n.writeOutdated(ctx, look); again {
 		case 0:
-			retry = retryFirst
+			retry = backoff{}
 			// nacos-sdk-go may repeat an older registration when it reconnects.
 			verify.Reset(settleTime + sdk.RandomDelay(settleTime))
 		case heldPause:
-			pending = true
+			pending, bound = true, 0
 			due.Reset(heldPause)
 		default:
 			pending = true
-			due.Reset(retry)
-			retry = min(2*retry, retryMax)
+			due.Reset(retry.after(cause))
 		}
 	}
 }
 
-// outdated lists the records that do not say what they should.
+// backoff is the pause between two attempts to write. The zero backoff means that no write has
+// failed.
+type backoff struct {
+	pause time.Duration
+	cause cause
+}
+
+// cause holds the conditions of a write. When they change, a failed write may succeed at once.
+type cause struct {
+	want    State
+	outages int // number of outages of the registry that have ended
+}
+
+func (n *Naming) cause() cause {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return cause{want: n.wanted(), outages: n.outages}
+}
+
+// after returns the pause after a failed write.
+func (b *backoff) after(c cause) time.Duration {
+	b.pause, b.cause = min(max(retryFirst, 2*b.pause), retryMax), c
+	return b.pause
+}
+
+// isObsolete reports whether the rules have changed or an outage has ended since the failed write.
+func (b *backoff) isObsolete(now cause) bool { return b.pause > 0 && b.cause != now }
+
+// outdated returns the records that differ from the wanted state.
 func (n *Naming) outdated() (list []*record) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -92,10 +124,10 @@ func (n *Naming) outdated() (list []*record) {
 	return list
 }
 
-// writeOutdated writes each outdated record once. It returns 0 if all is done,
-// heldPause if only held records are left, else retryFirst.
+// writeOutdated writes each outdated record once. It returns 0 if all records are up to date,
+// heldPause if only held records remain, and otherwise retryFirst.
 func (n *Naming) writeOutdated(ctx context.Context, look *looker) (again time.Duration) {
-	alone := false // the other colour was looked for in vain: once is enough for all records
+	alone := false // a check found no live instance of the other colour; this is valid for all records
 	for _, r := range n.outdated() {
 		if ctx.Err() != nil {
 			return 0
@@ -117,8 +149,9 @@ func (n *Naming) writeOutdated(ctx context.Context, look *looker) (again time.Du
 
 var errHeld = errors.New("the other colour has no live instance")
 
-// writeOne writes a record as it is wanted. It does not disable the last colour,
-// and returns errHeld instead; alone says that this process is of it.
+// writeOne writes the wanted state of a record. If this would disable the last live colour, the
+// record stays enabled, and writeOne returns errHeld. alone means that the other colour is known to
+// have no live instance.
 func (n *Naming) writeOne(r *record, look *looker, alone bool) error {
 	n.mu.Lock()
 	want := n.wanted()
@@ -144,10 +177,10 @@ func (n *Naming) writeOne(r *record, look *looker, alone bool) error {
 	current := n.records[keyOf(r.group, r.service)] == r && n.wanted() == want
 	n.mu.Unlock()
 	if !current {
-		n.poke() // deregistered, registered anew, or the rules have changed again
+		n.poke() // the record was deregistered or registered again, or the rules have changed again
 		return nil
 	}
-	want.Enabled = want.Enabled || held // a write without an answer may have disabled it
+	want.Enabled = want.Enabled || held // a write without a response may have disabled it
 	ok, err := n.send(r, want)
 	switch {
 	case err == nil && !ok:
@@ -169,8 +202,8 @@ func (n *Naming) hold(r *record) {
 	}
 }
 
-// letGo ends the holding of records once the rules want them enabled: there may be
-// nothing to write then.
+// letGo ends the held state of the records when the rules want them enabled. This may require no
+// write.
 func (n *Naming) letGo() {
 	n.mu.Lock()
 	changed := false
@@ -186,10 +219,9 @@ func (n *Naming) letGo() {
 	}
 }
 
-// otherLives reports whether the registry shows an instance of the other colour of
-// this service, under the record's name or any other of this process. For a service
-// is never an interface: one that only the new code has is missing on the other
-// colour for good.
+// otherLives reports whether the registry shows a live instance of the other colour of this
+// service. It checks all names under which this process registers, because an interface that only
+// the new code offers never has instances of the other colour.
 func (n *Naming) otherLives(look *looker, r *record) (bool, error) {
 	n.mu.Lock()
 	records := []*record{r}
@@ -211,15 +243,15 @@ func (n *Naming) otherLives(look *looker, r *record) (bool, error) {
 	return false, nil
 }
 
-// isOther reports whether an instance is a live one of the other colour of this
-// service. Several services can be behind one interface.
+// isOther reports whether a record is a live instance of the other colour of this service. One
+// interface can have instances of several services.
 func (n *Naming) isOther(i model.Instance) bool {
 	return i.Enable && i.Healthy && strings.EqualFold(i.Metadata[KeyColor], n.id.Color.Other().String()) &&
 		cmp.Or(i.Metadata[KeyService], n.id.Service) == n.id.Service
 }
 
-// checkAssumed opens a process that knows no rules at all, if the other colour
-// is not there to serve.
+// checkAssumed enables a process that has never read any rules, if the other colour has no live
+// instance.
 func (n *Naming) checkAssumed(look *looker) {
 	n.mu.Lock()
 	var one *record
@@ -241,14 +273,15 @@ func (n *Naming) checkAssumed(look *looker) {
 	}
 }
 
-// reconcile compares the records with what the registry shows to everybody, and
-// repairs what is ours once; what stays different is somebody else's doing.
+// reconcile compares the records with those that the registry shows to callers. It repairs each
+// difference with one write. A difference that remains was made by another client.
 func (n *Naming) reconcile(look *looker) {
 	n.poke()
 	want := n.wanted()
 	n.mu.Lock()
 	var settled []*record
 	for _, r := range n.records {
+		r.compared = false
 		if r.confirmed && r.sent == want && want.Governed && time.Since(r.at) >= settleTime {
 			settled = append(settled, r)
 		}
@@ -266,6 +299,7 @@ func (n *Naming) reconcile(look *looker) {
 			}
 		}
 		n.judge(r, want, found)
+		n.forgetOldEdits(look, r, want)
 	}
 }
 
@@ -273,21 +307,22 @@ func (n *Naming) judge(r *record, want State, found string) {
 	n.mu.Lock()
 	if r.sent != want {
 		n.mu.Unlock()
-		return // written meanwhile: what was shown is old
+		return // written in the meantime: the shown list is out of date
 	}
 	changed := r.drift != found
 	r.drift = found
-	again := found != "" && !r.repaired
+	again := found != "" && (!r.repaired || r.edits.areForgotten(time.Now()))
 	r.repaired = found != ""
+	r.edits.compared(found == "")
 	if again {
 		r.confirmed = false // write it once more
 	}
 	n.mu.Unlock()
 	if changed {
 		if found == "" {
-			n.log.Info("bluegreen: registry shows what it should again", "service", r.service)
+			n.log.Info("bluegreen: registry is correct again", "service", r.service)
 		} else {
-			n.log.Warn("bluegreen: registry shows something else", "service", r.service, "drift", found)
+			n.log.Warn("bluegreen: registry shows something else; if it was edited at the console, undo it with `bluegreen registry restore`", "service", r.service, "drift", found)
 		}
 		n.client.Recheck()
 	}
@@ -296,7 +331,11 @@ func (n *Naming) judge(r *record, want State, found string) {
 	}
 }
 
-// drift says how the registry's list differs from what this process sent.
+// drift describes how the registry's list differs from the record that this process has sent; "" if
+// it does not differ. The usual cause is an edit in the Nacos console. After a member of a Nacos
+// cluster has died, the other members may also show the previous state of a process that has moved
+// to them, for up to three minutes. In both cases the process reports "registry: overridden", and
+// control waits.
 func drift(want State, sent vo.RegisterInstanceParam, shown []model.Instance) string {
 	for _, i := range shown {
 		if i.Ip != sent.Ip || i.Port != sent.Port {
@@ -318,7 +357,7 @@ func drift(want State, sent vo.RegisterInstanceParam, shown []model.Instance) st
 	return ""
 }
 
-// looker reads the registry, through a [Reader] if there is one.
+// looker reads the registry, through a [Reader] if one is configured.
 type looker struct {
 	open     func() (Reader, error)
 	fallback naming_client.INamingClient
@@ -339,7 +378,18 @@ func (l *looker) instances(group, service string) ([]model.Instance, error) {
 	if l.own != nil {
 		return l.own.Instances(group, service)
 	}
-	return l.fallback.SelectAllInstances(vo.SelectAllInstancesParam{ServiceName: service, GroupName: group})
+	list, err := l.fallback.SelectAllInstances(vo.SelectAllInstancesParam{ServiceName: service, GroupName: group})
+	if err == nil && len(list) == 0 && isRefused(l.fallback, group, service) {
+		err = fmt.Errorf("list instances of %s: %w", service, naming.ErrRefused)
+	}
+	return list, err
+}
+
+// isRefused reports whether the server refused to list a service. In this case nacos-sdk-go v2.3.5
+// returns an empty list of instances, and a service without a name.
+func isRefused(client naming_client.INamingClient, group, service string) bool {
+	s, err := client.GetService(vo.GetServiceParam{ServiceName: service, GroupName: group})
+	return err == nil && s.Name == ""
 }
 
 func (l *looker) close() {

@@ -11,36 +11,44 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// After an outage those who serve register again one by one, and a caller that is
-// back earlier is told of one colour only for a moment. Its requests would leave
-// their colour for that. So for a while after this process was without Nacos
-// itself, a colour that the rules have in does not vanish as a whole from what
-// subscribers are told, as long as its processes take connections.
+// After an outage of Nacos, providers register again one by one. A caller that reconnects earlier
+// may see only one colour for a moment, and its requests would then change their colour. For some
+// time after this process has lost Nacos itself, it therefore keeps a colour in the lists of its
+// subscribers even if all its instances are missing. This applies to colours of an active channel
+// that are not out, and only to instances that accept connections.
 const (
-	pulse        = time.Second            // between two looks whether Nacos is there
+	pulse        = time.Second            // between two checks whether Nacos is available
 	outageEcho   = 30 * time.Second       // how long an outage counts after its end
-	colorHold    = 10 * time.Second       // the longest time that a colour is held
-	probePause   = time.Second            // between two looks at what is held
+	colorHold    = 10 * time.Second       // the longest time for which a colour is held
+	probePause   = time.Second            // between two checks of the held instances
 	probeTimeout = 500 * time.Millisecond // for a connection
 )
 
-// feelPulse notes when Nacos was away last, and looks again later.
+// feelPulse checks whether Nacos is available, stores the time of an outage, and schedules the next
+// check.
 func (n *Naming) feelPulse() {
 	healthy := n.ServerHealthy()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !healthy {
-		n.away = time.Now()
-	} else if time.Since(n.away) < 2*pulse {
-		n.subs.hurry()
+		n.away, n.isAway = time.Now(), true
+	} else {
+		if time.Since(n.away) < 2*pulse {
+			n.subs.hurry()
+		}
+		if n.isAway { // a write may wait for this
+			n.isAway = false
+			n.outages++
+			n.poke()
+		}
 	}
 	if !n.closed {
 		n.pulse.Reset(pulse)
 	}
 }
 
-// lost returns what a new list lacks of the one before it although it should not,
-// if there was an outage lately.
+// lost returns the instances that disappeared in the new list although they should be there. It
+// returns nil unless there was an outage recently.
 func (n *Naming) lost(before, list []model.Instance) []model.Instance {
 	n.mu.Lock()
 	lately := !n.away.IsZero() && time.Since(n.away) < outageEcho
@@ -51,8 +59,8 @@ func (n *Naming) lost(before, list []model.Instance) []model.Instance {
 	return lostColors(n.client.Rules(), before, list)
 }
 
-// lostColors returns the instances of those colours that the rules have in and of
-// which the list has nobody any more.
+// lostColors returns the instances of those colours that are completely missing in the new list,
+// although their channel is active and they are not out.
 func lostColors(rules *sdk.Rules, before, list []model.Instance) (lost []model.Instance) {
 	type side struct {
 		service string
@@ -76,7 +84,7 @@ func lostColors(rules *sdk.Rules, before, list []model.Instance) (lost []model.I
 	return lost
 }
 
-// answering returns the instances that take a connection.
+// answering returns the instances for which dial succeeds.
 func answering(list []model.Instance, dial func(model.Instance) bool) (alive []model.Instance) {
 	ok := make([]bool, len(list))
 	var wg sync.WaitGroup
@@ -92,7 +100,8 @@ func answering(list []model.Instance, dial func(model.Instance) bool) (alive []m
 	return alive
 }
 
-// takesConnections is the probe: a process that is gone refuses, or does not answer.
+// takesConnections reports whether an instance accepts a TCP connection. A stopped process refuses
+// it or does not respond.
 func takesConnections(i model.Instance) bool {
 	c, err := net.DialTimeout("tcp", net.JoinHostPort(i.Ip, strconv.FormatUint(i.Port, 10)), probeTimeout)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// instances makes one instance per word: colour and port.
+// instances returns one instance per word. A word contains colour and port.
 func instances(words ...string) (list []model.Instance) {
 	for _, w := range words {
 		var color string
@@ -67,8 +67,8 @@ func TestColorIsHeldAfterAnOutage(t *testing.T) {
 	}
 	for _, c := range []struct {
 		name   string
-		outage time.Duration            // how long ago; 0: never
-		dead   map[uint64]time.Duration // since when a port takes no connections
+		outage time.Duration            // time since the outage; 0: there was none
+		dead   map[uint64]time.Duration // time after which a port refuses connections
 		pushes []push
 		want   string
 	}{

@@ -10,8 +10,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// TestWhatCountsAsTheOtherColor drains a process that offers an interface which only
-// its own colour has, beside the one that both have.
+// TestWhatCountsAsTheOtherColor drains a process that offers two interfaces: one that only its own
+// colour has, and one that both colours have.
 func TestWhatCountsAsTheOtherColor(t *testing.T) {
 	const fresh = "providers:x.New::"
 	of := func(name string) []model.Instance {
@@ -52,8 +52,8 @@ func TestWhatCountsAsTheOtherColor(t *testing.T) {
 	}
 }
 
-// TestLastColorStaysAfterALostWrite has the other colour die while a write has no
-// answer: what the registry shows then is not known.
+// TestLastColorStaysAfterALostWrite stops the other colour while a write has no response. The state
+// in the registry is unknown then.
 func TestLastColorStaysAfterALostWrite(t *testing.T) {
 	away := errors.New("client not connected")
 	out := split(0, 1, sdk.Out, sdk.Full)
@@ -117,7 +117,7 @@ func TestHoldingEndsWithTheRules(t *testing.T) {
 		if got, _ := stateOf(b); len(got.Blind) != 1 || got.Blind[0] != "registry: held" {
 			t.Fatalf("blind %q, want held", got.Blind)
 		}
-		b.publish(split(1, 1, sdk.Full, sdk.Full)) // as it was
+		b.publish(split(1, 1, sdk.Full, sdk.Full)) // the rules from before
 		b.after(time.Minute)
 		if got, _ := stateOf(b); len(got.Blind) != 0 {
 			t.Errorf("blind %q after the undo", got.Blind)

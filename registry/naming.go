@@ -6,42 +6,47 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrRefused is returned for a registration that the server answered with "no"
-// and nothing else. The usual cause is metadata of more than 1024 characters.
+// ErrRefused is returned if the server rejects a registration without giving a reason. The usual
+// cause is metadata of more than 1024 characters.
 var ErrRefused = errors.New("refused by the registry")
 
-// Naming is a naming client whose registrations follow the traffic rules. All
-// methods may be called concurrently.
+// Naming is a naming client whose registrations follow the traffic rules. All methods may be called
+// concurrently.
 type Naming struct {
-	naming_client.INamingClient // the client that it decorates
+	naming_client.INamingClient // the decorated client
 
 	client *sdk.Client
 	id     sdk.Identity
 	cfg    config
 	log    *slog.Logger
 
+	offers   sync.Once  // reports the first registration
 	write    sync.Mutex // held during a write to the server, so that writes of one record keep their order
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the following fields
 	records  map[recordKey]*record
 	closed   bool
-	stopped  chan struct{} // closed when Shutdown is over
-	stopErr  error         // what it returned, once stopped is closed
+	stopped  chan struct{} // closed when Shutdown has finished
+	stopErr  error         // result of Shutdown, valid after stopped is closed
 	writes   int64
-	failed   int64     // writes that brought no yes
-	refusal  error     // why this process must not be registered at all
-	assumeOK bool      // no rules, and the other colour is not there: open
-	away     time.Time // when Nacos was last seen away
+	failed   int64       // writes that the server did not confirm
+	refusal  error       // reason to refuse all registrations
+	assumeOK bool        // there are no rules and the other colour is not live: the process may be enabled
+	away     time.Time   // when Nacos was last unavailable
+	isAway   bool        // Nacos is unavailable now
+	outages  int         // number of outages that have ended
+	weighted atomic.Bool // the weights follow the rules, even while no channel is active
 	pulse    *time.Timer
 	subs     subscriptions
 
@@ -53,8 +58,12 @@ type Naming struct {
 
 var _ naming_client.INamingClient = (*Naming)(nil)
 
-// Decorate wraps the naming client that a framework registers with. The result
-// follows the rules until [Naming.Shutdown], which the client's Shutdown calls.
+// Decorate wraps the naming client that a framework registers with. The result follows the rules
+// until [Naming.Shutdown], which the Shutdown of the SDK's client calls.
+//
+// Decorate starts one goroutine that writes the records and compares them with the registry, and,
+// with [WithReader], one that verifies the lists that subscribers have received. Shutdown ends
+// both.
 func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Option) *Naming {
 	ctx, cancel := context.WithCancel(context.Background())
 	n := &Naming{
@@ -74,26 +83,29 @@ func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Opt
 	return n
 }
 
-// Refuse makes all later registrations fail with err: the process must not start.
+// Refuse makes all later registrations fail with err. It is for a process that must not start.
 func (n *Naming) Refuse(err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.refusal = err
 }
 
-// wanted is what the records should say now.
+// wanted returns the state that the records should have now.
 func (n *Naming) wanted() State {
 	rules := n.client.Rules()
 	s := Wanted(rules, n.id, n.cfg.fullWeight)
+	if s.Governed && s.Weight == 0 && n.weighted.Load() {
+		s.Weight, s.MetaWeight = n.cfg.fullWeight, n.cfg.fullWeight
+	}
 	if rules.Origin() == sdk.Assumed && !n.assumeOK {
 		s.Enabled = false
 	}
 	return s
 }
 
-// RegisterInstance registers as the rules want it. While the server does not
-// answer at all it reports success and registers later: a process that starts
-// meanwhile is not to end for it.
+// RegisterInstance registers an instance in the state that the rules require. If the server is
+// unreachable, it returns success and registers the instance later, so that a process can start
+// during an outage.
 func (n *Naming) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) {
 	if !governs(param.ServiceName) {
 		return n.INamingClient.RegisterInstance(param)
@@ -101,7 +113,7 @@ func (n *Naming) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) 
 	return n.register(&record{service: param.ServiceName, group: param.GroupName, single: &param})
 }
 
-// BatchRegisterInstance registers as the rules want it.
+// BatchRegisterInstance registers several instances in the state that the rules require.
 func (n *Naming) BatchRegisterInstance(param vo.BatchRegisterInstanceParam) (bool, error) {
 	if !governs(param.ServiceName) {
 		return n.INamingClient.BatchRegisterInstance(param)
@@ -109,12 +121,13 @@ func (n *Naming) BatchRegisterInstance(param vo.BatchRegisterInstanceParam) (boo
 	return n.register(&record{service: param.ServiceName, group: param.GroupName, batch: &param})
 }
 
-// UpdateInstance registers anew with what the param says, as the rules want it.
+// UpdateInstance registers the instance again with the values of param, in the state that the rules
+// require.
 func (n *Naming) UpdateInstance(param vo.UpdateInstanceParam) (bool, error) {
 	return n.RegisterInstance(vo.RegisterInstanceParam(param))
 }
 
-// DeregisterInstance takes the record back; the rules do not revive it.
+// DeregisterInstance removes the record. Later changes of the rules do not register it again.
 func (n *Naming) DeregisterInstance(param vo.DeregisterInstanceParam) (bool, error) {
 	n.write.Lock()
 	defer n.write.Unlock()
@@ -124,13 +137,14 @@ func (n *Naming) DeregisterInstance(param vo.DeregisterInstanceParam) (bool, err
 	gone := n.closed && !known
 	n.mu.Unlock()
 	if gone {
-		return true, nil // Shutdown has taken it back already
+		return true, nil // Shutdown has already removed it
 	}
 	return n.INamingClient.DeregisterInstance(param)
 }
 
-// CloseClient does nothing: the connection carries the records of the whole
-// process, whoever asks. Shutdown closes it.
+// CloseClient does nothing, because the connection carries the records of the whole process.
+// Shutdown does not close the connection either. To close it, close the decorated client after
+// Shutdown.
 func (n *Naming) CloseClient() {}
 
 func keyOf(group, service string) recordKey {
@@ -159,7 +173,7 @@ func (n *Naming) register(r *record) (bool, error) {
 	before := n.records[keyOf(r.group, r.service)]
 	n.records[keyOf(r.group, r.service)] = r
 	want := n.wanted()
-	if before != nil && before.visible { // the loop disables, once it has looked for the other colour
+	if before != nil && before.visible { // the loop disables it after it has checked the other colour
 		want.Enabled, r.held = true, before.held
 	}
 	n.mu.Unlock()
@@ -175,17 +189,25 @@ func (n *Naming) register(r *record) (bool, error) {
 		err = fmt.Errorf("service %q, metadata of %d characters: %w", r.service, size(r.params(n.id, want)[0].Metadata), ErrRefused)
 		n.log.Error("bluegreen: registration refused", "error", err)
 	}
+	if err == nil { // control now expects the registry to list this process
+		n.offers.Do(func() { n.client.AddPart("provider", sdk.PartFunc(func(*sdk.Channel) []string { return nil })) })
+	}
 	n.poke()
 	return ok, err
 }
 
-// unreachable reports whether a write failed for want of a server, not because of
-// what it said.
+// unreachable reports whether a write failed because the server was unreachable, and not because of
+// its content.
 func (n *Naming) unreachable(err error) bool {
 	return naming.NotConnected(err) || !n.ServerHealthy()
 }
 
-// send writes a record; the caller holds n.write.
+// send writes a record. The caller must hold n.write.
+//
+// A connection to Nacos has one slot per service. Each registration replaces the previous one, and
+// the update of a single instance would replace a whole batch, so send always writes all instances
+// of the record. A write that returns an error may still take effect: nacos-sdk-go (v2.3.5) stores
+// the registration before it sends the request, and sends it again after a reconnect.
 func (n *Naming) send(r *record, want State) (ok bool, err error) {
 	params := r.params(n.id, want)
 	if r.single != nil {
@@ -200,6 +222,9 @@ func (n *Naming) send(r *record, want State) (ok bool, err error) {
 	r.at = time.Now()
 	r.confirmed = ok && err == nil
 	r.visible = want.Enabled || r.visible && !r.confirmed
+	if want.weighs() {
+		n.weighted.Store(true)
+	}
 	if r.confirmed {
 		r.sent, r.held, r.owed = want, r.held && want.Enabled, false
 	} else {
@@ -210,9 +235,8 @@ func (n *Naming) send(r *record, want State) (ok bool, err error) {
 	return ok, err
 }
 
-// Shutdown takes back every record, waits for what is being written, and closes
-// the connection's work for the rules. Later registrations fail.
-// Later calls wait for the first and return what it returned.
+// Shutdown stops following the rules, waits for the current write, and removes all records. Later
+// registrations fail. Later calls of Shutdown wait for the first call and return its result.
 func (n *Naming) Shutdown(ctx context.Context) error {
 	n.mu.Lock()
 	if n.closed {
@@ -234,7 +258,7 @@ func (n *Naming) Shutdown(ctx context.Context) error {
 	return n.stopErr
 }
 
-// takeBackAll ends what follows the rules, and the records.
+// takeBackAll stops following the rules and removes the records.
 func (n *Naming) takeBackAll(ctx context.Context, records map[recordKey]*record) error {
 	n.unsub()
 	n.cancel()
@@ -281,23 +305,23 @@ func (n *Naming) poke() {
 	}
 }
 
-// Status is what is known of the records of this process.
+// Status is the state of this process's records.
 type Status struct {
-	Writes  int64 // registrations sent in the life of the process
-	Failed  int64 // those of them that the registry did not confirm
+	Writes  int64 // number of registrations that the process has sent
+	Failed  int64 // number of them that the registry did not confirm
 	Records []RecordStatus
 }
 
-// RecordStatus is what is known of one record.
+// RecordStatus is the state of one record.
 type RecordStatus struct {
 	Group, Service string
 	Wanted, Sent   State
 	Confirmed      bool
 	Held           bool   // stays enabled because the other colour has no live instance
-	Drift          string // what the registry says instead, because somebody else changed it
+	Drift          string // the difference in the registry, because another client changed the record
 }
 
-// Status returns a copy of what is known now.
+// Status returns a copy of the current state.
 func (n *Naming) Status() Status {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -312,7 +336,8 @@ func (n *Naming) Status() Status {
 	return s
 }
 
-// behind implements sdk.Part: the process's own registration is as the rules say.
+// behind implements sdk.Part. It reports records that are not yet in the state that the rules
+// require.
 func (n *Naming) behind(ch *sdk.Channel) []string {
 	if !ch.Has(n.id.Service) {
 		return nil
@@ -335,8 +360,6 @@ func (n *Naming) behind(ch *sdk.Channel) []string {
 	}
 	return nil
 }
-
-// options
 
 // Option configures [Decorate].
 type Option interface{ apply(*config) }
@@ -362,36 +385,35 @@ func newConfig(opts []Option) config {
 	return c
 }
 
-// WithFullWeight sets the weight of the colour with the larger share, 1..10000;
-// other values are taken to the nearest of these. The default is [FullWeight]. A
-// full weight of 10000 makes what callers without the SDK send to a colour with
-// share 0 a hundred times smaller.
+// WithFullWeight sets the weight of the colour with the larger share. Values outside 1..10000 are
+// changed to the nearest valid one. The default is [FullWeight]. Callers without the SDK still send
+// some calls to a colour with share 0; with a full weight of 10000 they send a hundred times fewer.
 func WithFullWeight(w int) Option {
 	return optionFunc(func(c *config) { c.fullWeight = min(10000, max(1, w)) })
 }
 
-// Reader looks at the registry as it is now, not as a subscription was told.
+// Reader reads the current state of the registry, independently of subscriptions.
 type Reader interface {
 	// Instances returns the enabled instances of a service.
 	Instances(group, service string) ([]model.Instance, error)
 	Close()
 }
 
-// WithReader sets how to get a reader. It is called when one is needed, for the
-// process's own records and for what it subscribes to. Without one, the decorated
-// client's view is taken, which may be old, and subscriptions are not verified.
+// WithReader sets the function that opens a reader. The process reads with it before it disables
+// its own records, and to verify its subscriptions. Without a reader, it uses the view of the
+// decorated client, which may be out of date, and does not verify subscriptions.
 func WithReader(open func() (Reader, error)) Option {
 	return optionFunc(func(c *config) { c.reader = open })
 }
 
-// WithReconcileInterval sets how often the records are compared with what the
-// registry shows; the default is 30 s.
+// WithReconcileInterval sets how often the records are compared with the registry. The default is
+// 30 s.
 func WithReconcileInterval(d time.Duration) Option {
 	return optionFunc(func(c *config) { c.reconcile = d })
 }
 
-// WithJitter replaces the random delay before writes; f gets the bound in force.
-// It is for tests.
+// WithJitter replaces the random delay before writes. The argument of f is the current upper limit
+// of the delay. It is for tests.
 func WithJitter(f func(limit time.Duration) time.Duration) Option {
 	return optionFunc(func(c *config) { c.jitter = f })
 }

@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -21,8 +22,8 @@ func TestWanted(t *testing.T) {
 		full    int
 		want    State
 	}{
-		{"idle", blue, nil, sdk.FromSource, 100, State{true, 100, 100, true}},
-		{"not loaded", blue, nil, sdk.NotLoaded, 100, State{false, 100, 100, true}},
+		{"idle", blue, nil, sdk.FromSource, 100, State{true, 0, 0, true}},
+		{"not loaded", blue, nil, sdk.NotLoaded, 100, State{false, 0, 0, true}},
 		{"last good file", blue, split(1, 1, sdk.Full, sdk.Full), sdk.FromFile, 100, State{true, 100, 100, true}},
 		{"larger share keeps the full weight", blue, split(3, 1, sdk.Full, sdk.Full), sdk.FromSource, 100, State{true, 100, 100, true}},
 		{"smaller share", blue, split(1, 3, sdk.Full, sdk.Full), sdk.FromSource, 100, State{true, 33, 33, true}},
@@ -30,7 +31,7 @@ func TestWanted(t *testing.T) {
 		{"tiny share, fine scale", blue, split(1, 999, sdk.Full, sdk.Full), sdk.FromSource, 10000, State{true, 10, 10, true}},
 		{"registered with share 0", blue, split(0, 1, sdk.Registered, sdk.Full), sdk.FromSource, 100, State{true, 1, 0, true}},
 		{"out", blue, split(0, 1, sdk.Out, sdk.Full), sdk.FromSource, 100, State{false, 1, 0, true}},
-		{"of another service", sdk.Identity{Service: "stock", Color: sdk.Blue}, split(0, 1, sdk.Out, sdk.Full), sdk.FromSource, 100, State{true, 100, 100, true}},
+		{"of another service", sdk.Identity{Service: "stock", Color: sdk.Blue}, split(0, 1, sdk.Out, sdk.Full), sdk.FromSource, 100, State{true, 0, 0, true}},
 		{"neutral", sdk.Identity{Service: "order"}, split(0, 1, sdk.Out, sdk.Full), sdk.FromSource, 100, State{}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -61,6 +62,20 @@ func TestFirstRegistrationIsRight(t *testing.T) {
 	})
 }
 
+// Control expects the registry to list exactly the processes that have registered.
+func TestRegistrationIsReported(t *testing.T) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+		reported := func() bool { return slices.Contains(b.naming.client.State().Caps, "provider") }
+		if reported() {
+			t.Error("reported before anything is registered")
+		}
+		b.register()
+		if !reported() {
+			t.Error("not reported")
+		}
+	})
+}
+
 func TestOneWritePerChangeWithinTheJitter(t *testing.T) {
 	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
 		b.register()
@@ -81,16 +96,17 @@ func TestOneWritePerChangeWithinTheJitter(t *testing.T) {
 	})
 }
 
-// A release may spread the writes over longer than the settings say.
+// A release may use a longer random delay than the settings.
 func TestJitterOfTheRelease(t *testing.T) {
 	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
 		b.register()
 		slow := split(1, 4, sdk.Full, sdk.Full)
-		slow.Release.Jitter = sdk.Duration(100_000 * jitter)
+		slow.Release.Jitter = sdk.Duration(100 * jitter)
+		b.naming.cfg.jitter = func(limit time.Duration) time.Duration { return limit }
 		b.publish(slow)
-		b.after(jitter)
+		b.after(99 * jitter)
 		b.want(true, 100, "100")
-		b.after(100_000 * jitter)
+		b.after(2 * jitter)
 		b.want(true, 25, "25")
 	})
 }
@@ -98,7 +114,7 @@ func TestJitterOfTheRelease(t *testing.T) {
 func TestClosedUntilRulesAreRead(t *testing.T) {
 	inBubble(t, nil, func(b *bench) {
 		b.register()
-		b.want(false, 100, "100")
+		b.want(false, 1, "0")
 		b.source.SetError(nil)
 		b.publish(split(1, 1, sdk.Full, sdk.Full))
 		b.after(2 * jitter)
@@ -107,15 +123,20 @@ func TestClosedUntilRulesAreRead(t *testing.T) {
 }
 
 func TestWithoutAnyRulesOpensOnlyIfAlone(t *testing.T) {
-	for name, alone := range map[string]bool{"alone": true, "the other colour serves": false} {
+	for name, c := range map[string]struct {
+		registry func(*fake)
+		opens    bool
+	}{
+		"alone":                         {func(*fake) {}, true},
+		"the other colour serves":       {func(f *fake) { f.others[service] = green() }, false},
+		"Nacos refuses to list anybody": {func(f *fake) { f.forbidden = true }, false},
+	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, nil, func(b *bench) {
-				if !alone {
-					b.fake.set(func(f *fake) { f.others[service] = green() })
-				}
+				b.fake.set(c.registry)
 				b.register()
 				b.after(2 * time.Minute)
-				b.want(alone, 100, "100")
+				b.want(c.opens, 1, "0")
 			})
 		})
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// errSaid is what a server answers that does not want the record.
+// errSaid is the error of a server that refuses the record.
 var errSaid = errors.New("no permission")
 
 func (f *fake) ServerHealthy() bool {
@@ -37,7 +37,7 @@ func TestUnreachableServerIsOwedTheRecord(t *testing.T) {
 		}
 		b.after(time.Minute)
 		b.want(true, 25, "25")
-		other.want(true, 1, "0") // as the framework has it
+		other.want(true, 1, "0") // as registered by the framework
 		writes := other.fake.count()
 		b.after(time.Hour)
 		if got := other.fake.count(); got != writes {
@@ -53,5 +53,56 @@ func TestServersNoIsAnError(t *testing.T) {
 			t.Errorf("got %t, %v; want %v", ok, err, errSaid)
 		}
 		b.fake.set(func(f *fake) { f.fail = nil })
+	})
+}
+
+// The pause between two attempts grows up to 30 s. If there is a reason to expect that a write
+// succeeds, it must not wait for the end of the pause.
+func TestRetryPauseEndsEarly(t *testing.T) {
+	const outage = 45 * time.Second // the next attempt would be 61 s after the first
+	share := func(b *bench) { b.publish(split(1, 4, sdk.Full, sdk.Full)) }
+	for name, c := range map[string]struct {
+		fail  error
+		after func(*bench)
+	}{
+		"Nacos is back": {errors.New("connection refused"), func(*bench) {}},
+		"rules are new": {errSaid, func(b *bench) {
+			b.publish(split(2, 8, sdk.Consuming, sdk.Full))
+			b.publish(split(1, 2, sdk.Full, sdk.Full))
+		}},
+		"both, an abort": {errors.New("connection refused"), func(b *bench) { b.after(2 * time.Second); b.publish(split(0, 1, sdk.Out, sdk.Full)) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+				b.fake.set(func(f *fake) { f.others[service] = green() })
+				b.register()
+				b.fake.set(func(f *fake) { f.fail = c.fail })
+				share(b)
+				b.after(outage)
+				b.fake.set(func(f *fake) { f.fail = nil })
+				c.after(b)
+				b.after(pulse + jitter)
+				for _, r := range b.naming.Status().Records {
+					if !r.Confirmed || r.Sent != r.Wanted {
+						t.Errorf("%v after the cause is gone the record says %s, want %s", pulse+jitter, r.Sent, r.Wanted)
+					}
+				}
+			})
+		})
+	}
+}
+
+// A write that waits under a long random delay does not delay new rules with a short one.
+func TestShorterDelayEndsALongerOne(t *testing.T) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+		b.register()
+		b.after(time.Minute)
+		b.publish(split(1, 2, sdk.Full, sdk.Full))
+		b.after(0)
+		quick := split(1, 4, sdk.Full, sdk.Full)
+		quick.Release.Jitter = sdk.Duration(time.Millisecond)
+		b.publish(quick)
+		b.after(2 * time.Millisecond)
+		b.want(true, 25, "25")
 	})
 }

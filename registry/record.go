@@ -20,37 +20,39 @@ const (
 	KeyVersion = "bg.version"
 	KeyProto   = "bg.proto" // version of these keys
 
-	keyWeight = "weight" // dubbo's
+	keyWeight = "weight" // Dubbo's key
 )
 
 // Proto is the value of [KeyProto].
 const Proto = "1"
 
-// metadataLimit is what a Nacos server accepts for one instance by default, as
-// the sum of the lengths of keys and values in UTF-16 units. It refuses more
-// without an error.
+// metadataLimit is the default limit of Nacos for the metadata of one instance: the sum of the
+// lengths of all keys and values in UTF-16 units. Nacos refuses longer metadata, and names that are
+// too long, with ok=false and no error. nacos-sdk-go (v2.3.5) sends refused metadata again after a
+// reconnect, so apply keeps to the limit before the record is sent.
 const metadataLimit = 1024
 
-// record is one publication of this process: a service name and what was last
-// registered under it.
+// record is one registration of this process: a service name and its last registered state.
 type record struct {
 	service, group string
-	single         *vo.RegisterInstanceParam      // either as the framework gave it
-	batch          *vo.BatchRegisterInstanceParam // or
-	exclusive      bool                           // takes nobody's place
-	sent           State                          // what the server has confirmed
+	single         *vo.RegisterInstanceParam      // as the framework registered it; exactly one of single and batch is set
+	batch          *vo.BatchRegisterInstanceParam // see single
+	exclusive      bool                           // must not replace another record
+	sent           State                          // the last state that the server has confirmed
 	confirmed      bool
-	visible        bool      // a write may have enabled it, and none has disabled it for sure
-	owed           bool      // the framework was told that it is registered, but the server did not answer
+	visible        bool      // a write may have enabled it, and no later write has certainly disabled it
+	owed           bool      // reported to the framework as registered, but the server was unreachable
 	at             time.Time // of the last write
-	held           bool      // not disabled because the other colour has no instance
-	drift          string    // what somebody else changed
-	repaired       bool      // the drift was answered with a write that did not help
+	held           bool      // stays enabled because the other colour has no live instance
+	drift          string    // the change by another client
+	repaired       bool      // the drift was already answered with a write
+	edits          oldEdits
+	compared       bool // with the weights of other processes, since the last reconciliation
 }
 
 type recordKey struct{ group, service string }
 
-// governs reports whether a service name is a provider's.
+// governs reports whether the service name belongs to a provider.
 func governs(service string) bool {
 	for _, other := range []string{"consumers:", "routers:", "configurators:"} {
 		if strings.HasPrefix(service, other) {
@@ -60,8 +62,8 @@ func governs(service string) bool {
 	return true
 }
 
-// params returns the instances as they should be sent. The framework's maps are
-// not written to.
+// params returns the instances to send in the wanted state. It does not modify the framework's
+// maps.
 func (r *record) params(id sdk.Identity, want State) []vo.RegisterInstanceParam {
 	var given []vo.RegisterInstanceParam
 	if r.single != nil {
@@ -81,9 +83,12 @@ func apply(p *vo.RegisterInstanceParam, id sdk.Identity, want State) {
 		meta = map[string]string{}
 	}
 	if want.Governed {
-		p.Enable = want.Enabled
+		p.Enable = want.Enabled // dubbo-go 3.3.2 always registers with true
+	}
+	if want.weighs() {
 		p.Weight = float64(want.Weight)
 		meta[keyWeight] = strconv.Itoa(want.MetaWeight)
+		maps.DeleteFunc(meta, func(key, _ string) bool { return isMethodWeight(key) })
 	}
 	if id.Color != sdk.Neutral {
 		meta[KeyColor] = id.Color.String()
@@ -104,7 +109,13 @@ func apply(p *vo.RegisterInstanceParam, id sdk.Identity, want State) {
 	p.Metadata = meta
 }
 
-// size is the length of metadata as the server counts it.
+// isMethodWeight reports whether a key in dubbo-go's metadata is the weight of one method. Callers
+// prefer this weight to that of the instance.
+func isMethodWeight(key string) bool {
+	return strings.HasPrefix(key, "methods.") && strings.HasSuffix(key, "."+keyWeight)
+}
+
+// size returns the length of metadata as the server counts it.
 func size(meta map[string]string) (n int) {
 	for k, v := range meta {
 		n += units(k) + units(v)

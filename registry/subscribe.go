@@ -10,24 +10,25 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 )
 
-// Subscribe subscribes and then hands the present list to the callback, on top
-// of what is pushed. nacos-sdk-go hands a subscriber nothing of a service that
-// the process follows already, and frameworks look at the instances first and
-// subscribe then: what was pushed in between would stay unknown to them until
-// the service changes again, which may be days. The callback is never called
-// concurrently, and its last list is the newest.
+// Subscribe subscribes to a service, and delivers the current list to the callback in addition to
+// later pushes. The current list is necessary because nacos-sdk-go delivers none for a service to
+// which the process is already subscribed. Frameworks read the instances first and subscribe
+// afterwards. They would miss a push in between until the service changes again, which may take
+// days. The callback is never called concurrently, and the last list it receives is the newest.
 //
-// That a service has no instance any more is told only once it lasts: after an
-// outage callers are often back before those who serve, and an instance that is
-// gone fails a call no worse than none. That a whole colour is gone which the rules
-// have in is told, for a while after an outage, only of processes that take no
-// connection.
+// Two kinds of changes are delivered later, because callers often reconnect before providers do
+// after an outage:
+//
+//   - An empty list is delivered only if it stays empty for some time. Calls to an instance that
+//     no longer exists fail, but so do calls without any instance.
+//   - For some time after an outage, a registered colour that is completely missing stays in the
+//     list, as long as its processes accept connections.
 func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	if param == nil || param.SubscribeCallback == nil {
 		return n.INamingClient.Subscribe(param)
 	}
 	sub := &subscriber{deliver: param.SubscribeCallback, lost: n.lost, probe: n.cfg.probe}
-	// In place: Unsubscribe knows a callback by its address in the param.
+	// Modify param itself: Unsubscribe identifies a callback by its address in param.
 	param.SubscribeCallback = sub.take
 	if err := n.attach(param, sub); err != nil {
 		return err
@@ -36,39 +37,47 @@ func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	return nil
 }
 
-// Unsubscribe ends a subscription; param is the one that it was begun with.
+// Unsubscribe ends a subscription. param must be the value that was passed to Subscribe.
 func (n *Naming) Unsubscribe(param *vo.SubscribeParam) error {
 	n.subs.remove(param)
 	return n.INamingClient.Unsubscribe(param)
 }
 
-// attach subscribes and tells the present list.
+// attach subscribes and delivers the current list.
 func (n *Naming) attach(param *vo.SubscribeParam, sub *subscriber) error {
 	if err := n.INamingClient.Subscribe(param); err != nil {
 		return err
 	}
+	if n.deliverPresent(param, sub) == 0 && isRefused(n.INamingClient, param.GroupName, param.ServiceName) {
+		n.log.Error("bluegreen: Nacos refuses to list a service, so this process calls none of its instances; allow its user to read it",
+			"service", param.ServiceName, "group", param.GroupName)
+	}
+	return nil
+}
+
+// deliverPresent delivers the current list if it is not empty, and returns its length.
+func (n *Naming) deliverPresent(param *vo.SubscribeParam, sub *subscriber) int {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
-	// Read under the lock: a push that this list does not have comes after it.
+	// Read the list under the lock: a push with newer instances is then delivered after it.
 	list, err := n.INamingClient.SelectAllInstances(vo.SelectAllInstancesParam{
 		ServiceName: param.ServiceName, GroupName: param.GroupName, Clusters: param.Clusters,
 	})
 	if err == nil && len(list) > 0 {
 		sub.hand(list, nil)
 	}
-	return nil
+	return len(list)
 }
 
-// SelectAllInstances returns the instances of a service, which are the caller's to
-// change.
+// SelectAllInstances returns the instances of a service. The caller may modify the list.
 func (n *Naming) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.Instance, error) {
 	list, err := n.INamingClient.SelectAllInstances(param)
 	return owned(list), err
 }
 
-// owned copies a list with its metadata. nacos-sdk-go hands everybody the list that
-// it keeps and sorts it later, and dubbo-go v3.3.2 takes a key out of the metadata of
-// each instance that it is told of, while others read them.
+// owned returns a copy of a list with its metadata. nacos-sdk-go passes the same list to all
+// subscribers, keeps it, and sorts it later. dubbo-go v3.3.2 deletes a key from the metadata of
+// each instance that it receives, while other subscribers read them.
 func owned(list []model.Instance) []model.Instance {
 	list = slices.Clone(list)
 	for i := range list {
@@ -77,26 +86,25 @@ func owned(list []model.Instance) []model.Instance {
 	return list
 }
 
-// emptyHold is how long a service must have been without an instance before its
-// subscribers are told. Clients of Nacos register again within a few seconds
-// after an outage.
+// emptyHold is how long a service must have no instances before its subscribers receive an empty
+// list. Clients of Nacos register again within a few seconds after an outage.
 const emptyHold = 10 * time.Second
 
-// subscriber is one callback and what it has heard.
+// subscriber is one callback with the lists that it has received.
 type subscriber struct {
 	lost  func(before, list []model.Instance) []model.Instance
 	probe func(model.Instance) bool
 
 	mu      sync.Mutex // held while deliver runs
 	deliver func([]model.Instance, error)
-	told    []model.Instance // the last list, with what was held; deliver gets a copy
-	empty   *time.Timer      // tells that there are none any more; nil: there are
+	told    []model.Instance // the last list including held instances; deliver gets a copy
+	empty   *time.Timer      // delivers an empty list when it expires; nil: there are instances
 
-	pushed []model.Instance // the last list, without what is held
+	pushed []model.Instance // the last list without held instances
 	known  []string         // its digest
 	held   []model.Instance
-	until  time.Time // when holding ends
-	pushes int       // which list is the last
+	until  time.Time // end of the time for which instances are held
+	pushes int       // number of the last list
 }
 
 func (s *subscriber) take(list []model.Instance, err error) {
@@ -105,14 +113,14 @@ func (s *subscriber) take(list []model.Instance, err error) {
 	s.hand(list, err)
 }
 
-// last returns how many lists there were and the digest of the last one.
+// last returns the number of lists so far and the digest of the last one.
 func (s *subscriber) last() (pushes int, known []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.pushes, s.known
 }
 
-// hand delivers a list, at once or later; the caller holds s.mu.
+// hand delivers a list, immediately or later. The caller must hold s.mu.
 func (s *subscriber) hand(list []model.Instance, err error) {
 	if len(list) == 0 && err == nil && len(s.told) > 0 {
 		if s.empty == nil {
@@ -141,21 +149,21 @@ func (s *subscriber) hand(list []model.Instance, err error) {
 	s.tell()
 }
 
-// tell delivers the last list with what is held; the caller holds s.mu.
+// tell delivers the last list together with the held instances. The caller must hold s.mu.
 func (s *subscriber) tell() {
 	s.told = slices.Concat(s.pushed, s.held)
 	s.deliver(owned(s.told), nil)
 }
 
-// look finds out beside which of the instances are there, and tells if some are
-// not. push is the list that they are missing in.
+// look checks in the background which of the held instances accept connections, and delivers a new
+// list if some do not. push is the number of the list in which they are missing.
 func (s *subscriber) look(push int, held []model.Instance) {
 	go func() {
 		alive := answering(held, s.probe)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.pushes != push {
-			return // a later list has judged anew
+			return // a later list has replaced this one
 		}
 		if !time.Now().Before(s.until) {
 			alive = nil
@@ -174,7 +182,7 @@ func (s *subscriber) expire() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.empty == nil {
-		return // instances have come while this waited for the lock
+		return // instances have arrived while this call waited for the lock
 	}
 	s.empty, s.told, s.pushed, s.known, s.held = nil, nil, nil, nil, nil
 	s.pushes++

@@ -10,8 +10,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 )
 
-// silent hands a new subscriber nothing, as nacos-sdk-go does for a service that
-// the process follows already.
+// silent delivers no list to a new subscriber, like nacos-sdk-go for a service to which the process
+// is already subscribed.
 type silent struct {
 	*fake
 	err    error
@@ -53,8 +53,8 @@ func TestSubscriberIsToldWhatCameBeforeIt(t *testing.T) {
 	}
 }
 
-// TestPushDuringTheFirstListComesAfterIt: a push that arrives while the present
-// list is read must not be overtaken by it.
+// TestPushDuringTheFirstListComesAfterIt checks that a push is delivered last if it arrives while
+// the current list is read.
 func TestPushDuringTheFirstListComesAfterIt(t *testing.T) {
 	inner := &reading{silent: silent{fake: newFake()}}
 	inner.others[service] = []model.Instance{{Port: 1}}
@@ -70,7 +70,7 @@ func TestPushDuringTheFirstListComesAfterIt(t *testing.T) {
 	}
 }
 
-// reading is pushed to after a list was read and before it is handed out.
+// reading sends a push after it has read a list and before it returns it.
 type reading struct {
 	silent
 	wg sync.WaitGroup
@@ -87,8 +87,8 @@ func (r *reading) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.Inst
 	return list, err
 }
 
-// TestListsAreTheirReceivers lets everybody write to the metadata that he gets, as
-// dubbo-go does in several goroutines: nobody else may see it.
+// TestListsAreTheirReceivers checks that each subscriber has its own copy of the metadata. dubbo-go
+// modifies them in several goroutines.
 func TestListsAreTheirReceivers(t *testing.T) {
 	inner := &silent{fake: newFake()}
 	cached := []model.Instance{{Port: 1, Metadata: map[string]string{"id": "1"}}}

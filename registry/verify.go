@@ -14,33 +14,32 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// nacos-sdk-go v2.3.5 handles the answer to a subscription and a push at the same
-// time, with no lock between them. The older of the two lists may be the one that
-// stays, and a caller then misses instances until the service changes again. So
-// what a subscriber was told is compared with the registry itself: soon after it
-// has subscribed, a while later, soon after an outage (which subscribes anew), and
-// rarely from then on.
+// nacos-sdk-go v2.3.5 processes the response to a subscription and a push concurrently and without
+// a lock. The older list can replace the newer one, and a caller then misses instances until the
+// service changes again. The process therefore compares the lists of its subscribers with the
+// registry: soon after the subscription, some time later, soon after an outage (which renews the
+// subscriptions), and rarely after that.
 const (
-	verifyAgain = 30 * time.Second // after the first look
-	verifyIdly  = 5 * time.Minute  // after the second, and between two repairs at most
+	verifyAgain = 30 * time.Second // after the first comparison
+	verifyIdly  = 5 * time.Minute  // after the second one, and at most between two repairs
 )
 
-// subscription is a subscriber that is verified.
+// subscription is a subscriber whose lists are compared with the registry.
 type subscription struct {
 	*subscriber
 	param *vo.SubscribeParam
 
 	// guarded by subscriptions.mu
-	due     time.Time // of the next look
-	looks   int       // that found nothing
-	same    time.Time // when the registry was last seen to have what was told
-	doubt   bool      // the last look found a difference; a push may have been under way
+	due     time.Time // time of the next comparison
+	looks   int       // comparisons without a difference
+	same    time.Time // time of the last comparison without a difference
+	doubt   bool      // the last comparison found a difference, which may be due to a push in transit
 	repairs int       // in a row
 }
 
-// subscriptions are those of a process.
+// subscriptions holds the subscriptions of a process.
 type subscriptions struct {
-	wake chan struct{} // something is due earlier
+	wake chan struct{} // signals that a comparison is due earlier
 
 	mu   sync.Mutex
 	live map[*vo.SubscribeParam]*subscription
@@ -62,7 +61,7 @@ func (s *subscriptions) remove(param *vo.SubscribeParam) {
 	delete(s.live, param)
 }
 
-// hurry makes all due soon.
+// hurry schedules early comparisons of all subscriptions.
 func (s *subscriptions) hurry() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,7 +78,8 @@ func (s *subscriptions) poke() {
 	}
 }
 
-// next returns those that are due, or how long none is.
+// next returns the subscriptions that are due. If there are none, wait is the time until the next
+// one.
 func (s *subscriptions) next() (due []*subscription, wait time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -94,7 +94,7 @@ func (s *subscriptions) next() (due []*subscription, wait time.Duration) {
 	return due, wait
 }
 
-// of returns all subscriptions to the service of one; none, if that one has ended.
+// of returns all subscriptions to the same service as one. It returns none if one has ended.
 func (s *subscriptions) of(one *subscription) (all []*subscription) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -109,7 +109,7 @@ func (s *subscriptions) of(one *subscription) (all []*subscription) {
 	return all
 }
 
-// found notes what a look has found and reports whether it takes a repair.
+// found stores the result of a comparison and reports whether a repair is necessary.
 func (s *subscriptions) found(sub *subscription, differs bool) (repair bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,9 +133,9 @@ func (s *subscriptions) found(sub *subscription, differs bool) (repair bool) {
 	return repair
 }
 
-// Compared counts the subscriptions to services that match: those that were compared
-// with the registry at since or later, and found to be told the same, and the others.
-// These are compared soon, if there is a [Reader].
+// Compared counts the subscriptions to services for which match returns true. same is the number of
+// those that were compared with the registry at the time since or later, and had the same list.
+// open is the number of the others. If there is a [Reader], these are compared soon.
 func (n *Naming) Compared(since time.Time, match func(service string) bool) (same, open int) {
 	s := &n.subs
 	s.mu.Lock()
@@ -170,8 +170,8 @@ func (s *subscriptions) later(sub *subscription, at time.Time) {
 
 func soon() time.Time { return time.Now().Add(settleTime + sdk.RandomDelay(settleTime)) }
 
-// verify looks at what is due until ctx ends, on a connection that is closed while
-// nothing is.
+// verify runs the comparisons that are due until ctx ends. It closes its connection while none is
+// due for a longer time.
 func (n *Naming) verify(ctx context.Context) {
 	look := &looker{open: n.cfg.reader}
 	defer look.close()
@@ -201,9 +201,9 @@ func (n *Naming) verify(ctx context.Context) {
 	}
 }
 
-// verifyOne compares one subscription with the registry and subscribes anew if
-// they differ twice in a row with no push in between. An empty list is not
-// believed: a registry that has just started has none.
+// verifyOne compares one subscription with the registry. It renews the subscription after two
+// differences in a row without a push in between. It ignores an empty list from the registry,
+// because a server that has just started has no instances yet.
 func (n *Naming) verifyOne(look *looker, sub *subscription) {
 	began := time.Now()
 	pushes, told := sub.last()
@@ -216,6 +216,7 @@ func (n *Naming) verifyOne(look *looker, sub *subscription) {
 		n.subs.later(sub, soon())
 		return
 	}
+	shown = ofClusters(shown, sub.param.Clusters)
 	differs := !slices.Equal(digest(shown), told)
 	if !differs {
 		n.subs.agrees(sub, began)
@@ -226,26 +227,36 @@ func (n *Naming) verifyOne(look *looker, sub *subscription) {
 	}
 }
 
-// resubscribe makes the client forget a service: it takes all its subscribers.
+// ofClusters returns the instances that a subscription to the given clusters receives. Without
+// clusters, these are all instances.
+func ofClusters(list []model.Instance, clusters []string) []model.Instance {
+	if len(clusters) == 0 {
+		return list
+	}
+	return slices.DeleteFunc(list, func(i model.Instance) bool { return !slices.Contains(clusters, i.ClusterName) })
+}
+
+// resubscribe renews all subscriptions to a service. The client discards its cached list only if no
+// subscriber is left.
 func (n *Naming) resubscribe(all []*subscription) {
 	for _, sub := range all {
-		_ = n.INamingClient.Unsubscribe(sub.param) // what fails is subscribed anew all the same
+		_ = n.INamingClient.Unsubscribe(sub.param) // after an error the subscription is renewed anyway
 	}
 	for _, sub := range all {
 		if err := n.attach(sub.param, sub.subscriber); err != nil {
 			n.log.Warn("bluegreen: subscription", "service", sub.param.ServiceName, "error", err)
 		}
-		if len(n.subs.of(sub)) == 0 { // ended meanwhile
+		if len(n.subs.of(sub)) == 0 { // ended in the meantime
 			_ = n.INamingClient.Unsubscribe(sub.param)
 		}
 	}
 }
 
-// keyID is metadata that dubbo-go takes out of what it is told of applications. Callers
-// do not act on it.
+// keyID is a metadata key that dubbo-go deletes from the instances of applications. Callers do not
+// use it.
 const keyID = "id"
 
-// digest says what callers may act on, in an order of its own.
+// digest returns the properties of the instances that callers depend on, in a fixed order.
 func digest(list []model.Instance) (out []string) {
 	for _, i := range list {
 		if i.Enable {

@@ -15,19 +15,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// forgetful is a naming client that knows of a service what it was told when it
-// began to follow it, and the registry that it forgets to look at.
+// forgetful is a naming client that misses changes of the registry after its first subscription to
+// a service.
 type forgetful struct {
 	*fake
 
 	mu      sync.Mutex
-	truth   []model.Instance // what the registry shows
-	cached  []model.Instance // what the client believes
+	truth   []model.Instance // the instances in the registry
+	cached  []model.Instance // the instances that the client knows
 	pushes  map[*vo.SubscribeParam]func([]model.Instance, error)
-	begun   int // subscriptions
+	begun   int // number of subscriptions
 	reads   int
 	readErr error
-	stuck   bool // the client believes the same again
+	stuck   bool // a new subscription does not update the client's instances
 	healthy bool
 }
 
@@ -49,10 +49,12 @@ func (f *forgetful) Unsubscribe(p *vo.SubscribeParam) error {
 	return nil
 }
 
-func (f *forgetful) SelectAllInstances(vo.SelectAllInstancesParam) ([]model.Instance, error) {
+func (f *forgetful) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.Instance, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.Clone(f.cached), nil
+	return slices.DeleteFunc(slices.Clone(f.cached), func(i model.Instance) bool {
+		return len(p.Clusters) > 0 && !slices.Contains(p.Clusters, i.ClusterName)
+	}), nil
 }
 
 func (f *forgetful) Instances(string, string) ([]model.Instance, error) {
@@ -70,7 +72,7 @@ func (f *forgetful) ServerHealthy() bool {
 	return f.healthy
 }
 
-// change changes the registry; the client is told or not.
+// change changes the registry. The client learns of the change only if push is true.
 func (f *forgetful) change(push bool, ports ...uint64) {
 	f.mu.Lock()
 	f.truth = nil
@@ -84,7 +86,7 @@ func (f *forgetful) change(push bool, ports ...uint64) {
 			callbacks = append(callbacks, c)
 		}
 	}
-	list := f.cached // the very list, to everybody
+	list := f.cached // the same slice for all subscribers, as in nacos-sdk-go
 	f.mu.Unlock()
 	for _, c := range callbacks {
 		c(list, nil)
@@ -97,7 +99,7 @@ func (f *forgetful) counts() (begun, reads int) {
 	return f.begun, f.reads
 }
 
-// told is what a framework was told last.
+// told contains the last list that a framework received.
 type told struct {
 	mu    sync.Mutex
 	ports []uint64
@@ -147,7 +149,7 @@ func verified(t *testing.T, test func(f *forgetful, n *Naming, a, b *told)) {
 	})
 }
 
-// in lets time pass.
+// in lets the given time pass.
 func in(d time.Duration) {
 	time.Sleep(d) // in the bubble
 	synctest.Wait()
@@ -178,12 +180,36 @@ func TestSubscriptionsAreLookedAtRarely(t *testing.T) {
 	})
 }
 
+func TestSubscriptionToOneClusterIsComparedWithThatCluster(t *testing.T) {
+	verified(t, func(f *forgetful, n *Naming, a, b *told) {
+		for _, h := range []*told{a, b} {
+			if err := n.Unsubscribe(h.param); err != nil {
+				t.Fatal(err)
+			}
+		}
+		f.mu.Lock()
+		f.truth = append(f.truth, model.Instance{Ip: "127.0.0.1", Port: 7, Enable: true, Healthy: true, ClusterName: "east"})
+		f.mu.Unlock()
+		a.param.Clusters = []string{"east"}
+		if err := n.Subscribe(a.param); err != nil {
+			t.Fatal(err)
+		}
+		in(time.Hour)
+		if begun, reads := f.counts(); begun != 3 || reads == 0 {
+			t.Errorf("%d subscriptions and %d reads, want no subscription but the three of the test", begun, reads)
+		}
+		if got := a.last(); !slices.Equal(got, []uint64{7}) {
+			t.Errorf("told %v, want the instance of the cluster east", got)
+		}
+	})
+}
+
 func TestPushUnderWayIsWaitedFor(t *testing.T) {
 	verified(t, func(f *forgetful, _ *Naming, a, _ *told) {
-		in(2 * settleTime) // the first look is over
+		in(2 * settleTime) // the first comparison is over
 		in(4 * verifyAgain)
 		f.change(false, 1, 2)
-		for range 700 { // until it has seen the difference once
+		for range 700 { // until a comparison has found the difference once
 			_, before := f.counts()
 			in(time.Second)
 			if _, now := f.counts(); now > before {
@@ -201,8 +227,8 @@ func TestPushUnderWayIsWaitedFor(t *testing.T) {
 	})
 }
 
-// A registry that shows its reader something else than its subscribers for good is
-// not subscribed to all the time.
+// If a registry permanently shows different lists to readers and subscribers, the process does not
+// renew its subscriptions all the time.
 func TestRepairsBecomeRare(t *testing.T) {
 	verified(t, func(f *forgetful, _ *Naming, _, _ *told) {
 		f.mu.Lock()
@@ -278,7 +304,7 @@ func TestOutageIsFollowedByALook(t *testing.T) {
 	})
 }
 
-// Whoever has to know that his list is complete can ask, and is not kept waiting.
+// Compared reports without delay whether the lists of the subscribers are complete.
 func TestComparedWithTheRegistry(t *testing.T) {
 	verified(t, func(f *forgetful, n *Naming, _, _ *told) {
 		in(time.Hour)
@@ -291,7 +317,7 @@ func TestComparedWithTheRegistry(t *testing.T) {
 			}
 		}
 		check("an hour ago", asked.Add(-time.Hour), 2, 0)
-		f.change(false, 1, 2) // and nobody is told
+		f.change(false, 1, 2) // without a push
 		check("now", asked, 0, 2)
 		in(2*settleTime + time.Second)
 		check("the registry has something else", asked, 0, 2)
@@ -303,7 +329,7 @@ func TestComparedWithTheRegistry(t *testing.T) {
 	})
 }
 
-// dubbo-go takes the id out of the metadata that it is told. That is no lost push.
+// dubbo-go deletes the id from the metadata that it receives. This must not count as a lost push.
 func TestDigestWithoutTheID(t *testing.T) {
 	list := func(metadata map[string]string) []string {
 		return digest([]model.Instance{{Ip: "127.0.0.1", Port: 1, Enable: true, Metadata: metadata}})

@@ -9,34 +9,49 @@ import (
 // FullWeight is the weight of an instance whose colour has the larger share.
 const FullWeight = 100
 
-// State is what a record should say.
+// State is the wanted content of a record.
+//
+// Nacos hides disabled instances from all subscribers, but it does not hide instances with weight
+// 0. The weight is written twice, because dubbo-go 3.3.2 callers without the SDK use the metadata
+// key "weight" if they subscribe by interface, and the weight of the instance if they subscribe by
+// application. Both get the same value, but the instance gets at least 1.
 type State struct {
 	Enabled    bool
-	Weight     int // the instance's weight, 1..10000
+	Weight     int // the instance's weight, 1..10000; 0: both weights stay as registered
 	MetaWeight int // metadata "weight", 0..10000; 0 only while the colour is registered with share 0
 	Governed   bool
 }
 
-// String is one line for people.
+// weighs reports whether the rules set the weights.
+func (s State) weighs() bool { return s.Governed && s.Weight > 0 }
+
+// String returns a short text for logs and the command's output.
 func (s State) String() string {
-	if !s.Governed {
+	switch {
+	case !s.Governed:
 		return "as registered"
+	case s.Weight == 0:
+		return fmt.Sprintf("enabled=%t weight as registered", s.Enabled)
 	}
 	return fmt.Sprintf("enabled=%t weight=%d/%d", s.Enabled, s.Weight, s.MetaWeight)
 }
 
-// Wanted says what the records of a process should say under the rules. Only a
-// process with a colour or in a lane is governed; of any other, records stay as
-// registered.
+// Wanted returns the state that the rules require for the records of a process. The rules govern
+// only processes with a colour or in a lane. The records of other processes stay as registered.
 //
-// A process in a lane is always enabled and has the least weight there is: callers with
-// the SDK find it by its lane, the others leave it alone, as they do a colour whose share
-// is 0.
+// A process in a lane is always enabled and has the lowest weight. Callers with the SDK find it by
+// its lane. Other callers send it few or no calls, like a colour with share 0.
 //
-// A process is disabled until rules were read in its life, and while its colour
-// is out. The colour with the larger share keeps the full weight and only the
-// other's is lowered, so that a change of the split writes half of the records.
-// full is the full weight, [FullWeight] or a multiple of it up to 10000.
+// A process with a colour is disabled until it has read the rules, and while its colour is out.
+//
+// While no channel of the service is active, the weights stay as registered, so that the process
+// gets as many calls as instances without the SDK. In an active channel, the colour with the larger
+// share has the full weight, and only the weight of the other colour is reduced. A change of the
+// share therefore writes only half of the records. A release should change the share in few steps:
+// after each change of a weight, dubbo-go 3.3.2 callers without the SDK open a new connection to
+// the instance, and triple never closes the old one.
+//
+// full is the full weight: [FullWeight] or a multiple of it, up to 10000.
 func Wanted(rules *sdk.Rules, id sdk.Identity, full int) State {
 	switch {
 	case id.Lane != "":
@@ -44,7 +59,7 @@ func Wanted(rules *sdk.Rules, id sdk.Identity, full int) State {
 	case id.Color == sdk.Neutral:
 		return State{}
 	}
-	s := State{Governed: true, Enabled: true, Weight: full, MetaWeight: full}
+	s := State{Governed: true, Enabled: true}
 	if rules.Origin() == sdk.NotLoaded || rules.StageOf(id.Service, id.Color) < sdk.Registered {
 		s.Enabled = false
 	}
@@ -55,8 +70,8 @@ func Wanted(rules *sdk.Rules, id sdk.Identity, full int) State {
 	return s
 }
 
-// weight is the half-side rule: full for the larger share, else in proportion to
-// it, at least 1 for a share above 0.
+// weight returns the weight of a colour: full for the larger share, and otherwise a value in
+// proportion to it. It is at least 1 for a share above 0.
 func weight(own, other, full int) int {
 	switch {
 	case own >= other:

@@ -9,11 +9,11 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/invocation"
 
-	"github.com/bluegreen-go/bluegreen/internal/route"
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
 )
 
-// hearReply has the callback of an asynchronous call tell the call of its reply.
-// The callback's own work belongs to the call.
+// hearReply ends the wait for the reply of an asynchronous call after the callback has returned.
+// The callback's own work thus counts as part of the call.
 func hearReply(c *route.Call, inv base.Invocation) {
 	asked, ok := inv.(*invocation.RPCInvocation)
 	if !ok {
@@ -29,14 +29,15 @@ func hearReply(c *route.Call, inv base.Invocation) {
 	})
 }
 
-// callback returns what gets the reply of an asynchronous call; nil if nothing does.
+// callback returns the function that receives the reply of an asynchronous call, or nil if the call
+// has none.
 func callback(inv *invocation.RPCInvocation) func(common.CallbackResponse) {
 	f, _ := inv.CallBack().(func(common.CallbackResponse))
 	return f
 }
 
-// repliesLater reports whether an attempt that has succeeded was only sent, and
-// the reply comes to a callback. The dubbo protocol alone does so.
+// repliesLater reports whether a successful attempt only sent the request, and a callback receives
+// the reply later. This happens with the dubbo protocol only.
 func repliesLater(url *common.URL, inv base.Invocation) bool {
 	if url == nil || url.Protocol != constant.DubboProtocol {
 		return false
@@ -48,12 +49,12 @@ func repliesLater(url *common.URL, inv base.Invocation) bool {
 	return ok && callback(asked) != nil
 }
 
-// leastReplyLimit is how long a reply is awaited at least.
+// leastReplyLimit is the minimum of [replyLimit].
 const leastReplyLimit = 15 * time.Second
 
-// replyLimit is how long an asynchronous call counts as under way at most. dubbo-go
-// v3.3.2 tells nobody of a reply that will not come, and hands on one that comes
-// after the timeout.
+// replyLimit returns how long an asynchronous call counts as in flight at most. dubbo-go v3.3.2
+// does not report a reply that will never arrive, and delivers a reply that arrives after the
+// timeout.
 func replyLimit(url *common.URL) time.Duration {
 	return max(leastReplyLimit, url.GetParamDuration(constant.TimeoutKey, ""))
 }

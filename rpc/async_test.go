@@ -3,24 +3,25 @@ package rpc_test
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// A call whose reply comes to a callback is under way at its caller until then,
-// also when the request that made it is over.
+// An asynchronous call counts as in flight at its caller until the callback receives the reply,
+// even if the request that made the call has ended.
 func TestAsyncCountsUntilItsReply(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "payment"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "payment"))
 	var payments []*dubbotest.Node
 	for _, color := range []string{"blue", "green"} {
 		cfg := w.config("payment", color)
 		cfg.Provide = []string{"d.payment", "x.payment"}
-		payments = append(payments, dubbotest.Start(t, cfg))
+		payments = append(payments, w.launch(cfg))
 	}
 	pricing := w.start("pricing", "", "d.payment", "x.payment")
 	gateway := w.start("gateway", "", "d.payment", "x.payment", "x.pricing")
 	w.converged(1, pricing, gateway)
-	eventually(t, "the gateway sees pricing", func() bool { return len(gateway.Call("x.pricing", "", 1, 1).Errors) == 0 })
+	eventually.True(t, "the gateway sees pricing", func() bool { return len(gateway.Call("x.pricing", "", 1, 1).Errors) == 0 })
 	const async = "d.payment" + dubbotest.Async
 	for _, c := range []struct {
 		name   string
@@ -39,8 +40,8 @@ func TestAsyncCountsUntilItsReply(t *testing.T) {
 			before := starts(payments[0]) + starts(payments[1])
 			replied := make(chan dubbotest.Result, 1)
 			go func() { replied <- c.call() }()
-			eventually(t, "the call is at the gate", func() bool { return starts(payments[0])+starts(payments[1]) == before+1 })
-			wantSticky(t, c.caller.Call("x.payment", "", 20, 1)) // takes longer than sending does
+			eventually.True(t, "the call is at the gate", func() bool { return starts(payments[0])+starts(payments[1]) == before+1 })
+			wantSticky(t, c.caller.Call("x.payment", "", 20, 1)) // takes longer than sending the call
 			if f := c.caller.State().Channels[0].InFlight; f.Blue+f.Green != 1 {
 				t.Errorf("%+v in flight at the caller before the reply, want 1", f)
 			}

@@ -11,22 +11,27 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// A request from a caller without the SDK is decided where it is received, by rules
-// that see its attachments.
+// For a request from a caller without the SDK, the receiving process decides, and its rules see the
+// attachments as attributes. triple sends their names in lower case, the dubbo protocol sends them
+// unchanged.
 func TestAttachmentsAreAttributes(t *testing.T) {
-	ch := checkout(sdk.UseOther)
-	ch.Entry = []sdk.EntryRule{{Name: "city", Color: sdk.Green, When: []sdk.Condition{{Attribute: "city", In: []string{"sh"}}}}}
-	ch.Requires = ch.Needs()
-	p := newPath(t, sdk.Identity{Service: "gateway"}, ch)
-	inv := newInvocation()
-	inv.SetAttachment("city", "sh")
-	var got sdk.Decision
-	handler := &instance{url: p.instances[0].GetURL(), do: func(ctx context.Context, _ base.Invocation) result.Result {
-		got, _ = sdk.Find(tracing.FromContext(ctx).Decisions(), "checkout")
-		return &result.RPCResult{}
-	}}
-	p.provider.Invoke(t.Context(), handler, inv)
-	if got.Color != sdk.Green {
-		t.Errorf("decided %+v, want green by the rule", got)
+	for _, tt := range []struct{ sent, rule string }{{"userId", "userId"}, {"userid", "userId"}, {"userId", "userid"}} {
+		t.Run(tt.sent+" for a rule about "+tt.rule, func(t *testing.T) {
+			ch := checkout(sdk.UseOther)
+			ch.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Green, When: []sdk.Condition{{Attribute: tt.rule, In: []string{"ann"}}}}}
+			ch.Requires = ch.Needs()
+			p := newPath(t, sdk.Identity{Service: "gateway"}, ch)
+			inv := newInvocation()
+			inv.SetAttachment(tt.sent, []string{"ann"}) // the type that triple uses
+			var got sdk.Decision
+			handler := &instance{url: p.instances[0].GetURL(), do: func(ctx context.Context, _ base.Invocation) result.Result {
+				got, _ = sdk.Find(tracing.FromContext(ctx).Decisions(), "checkout")
+				return &result.RPCResult{}
+			}}
+			p.provider.Invoke(t.Context(), handler, inv)
+			if got.Color != sdk.Green {
+				t.Errorf("decided %+v, want green by the rule", got)
+			}
+		})
 	}
 }

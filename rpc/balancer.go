@@ -10,27 +10,28 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/balance"
-	"github.com/bluegreen-go/bluegreen/internal/view"
+	"github.com/bluegreen-go/bluegreen/internal/routing/balance"
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
 )
 
-// LoadBalancer is the name of a load balancer that costs the same for any number of
-// instances; a reference uses it if it names it, as it would "random". It picks by
-// weight, lets the weight of a new instance grow while that warms up, and of two
-// instances prefers the one with fewer calls under way.
+// LoadBalancer is the name of the SDK's load balancer. Its cost per call does not depend on the
+// number of instances. To use it, set it as the load balancer of a reference, like "random".
+//
+// It picks instances by weight, and lets the weight of a new instance grow during its warm-up. Of
+// two picked instances it prefers the one with fewer calls in flight.
 const LoadBalancer = "bluegreen"
 
-// balancer is that load balancer. The zero balancer is ready; its methods may be
-// called concurrently.
+// balancer implements the load balancer [LoadBalancer]. The zero balancer is ready to use; its
+// methods may be called concurrently.
 //
-// Routers tell it of their lists, of which each is one slice for as long as its
-// instances stay the same. It knows a list again by where that begins.
+// Routers pass their lists of instances to renew. A list keeps the same slice until its instances
+// change, so balancer identifies a list by the address of its first element.
 type balancer struct {
 	mu    sync.Mutex                                  // held while lists are replaced
-	lists atomic.Pointer[map[*base.Invoker]*balanced] // by the first element
+	lists atomic.Pointer[map[*base.Invoker]*balanced] // by the address of the first element
 }
 
-// balanced is a list that a router has told of.
+// balanced is a list of instances that a router has registered with renew.
 type balanced struct {
 	instances []base.Invoker
 	list      atomic.Pointer[balance.List] // nil until the first pick
@@ -48,11 +49,13 @@ func (b *balancer) Select(invokers []base.Invoker, _ base.Invocation) base.Invok
 	if known := b.known(invokers); known != nil {
 		return invokers[known.weighed().Pick()]
 	}
-	// A list made for this call alone, such as what is left after an attempt failed.
+	// This list was made for this call alone, such as the instances that remain after a failed
+	// attempt.
 	return invokers[balance.NewList(members(invokers), time.Now()).Pick()]
 }
 
-// known returns what is kept of a list; nil for one that no router has told of.
+// known returns the registered list that equals the given one, or nil if no router has registered
+// it.
 func (b *balancer) known(list []base.Invoker) *balanced {
 	lists := b.lists.Load()
 	if lists == nil {
@@ -64,8 +67,8 @@ func (b *balancer) known(list []base.Invoker) *balanced {
 	return nil
 }
 
-// renew takes the lists of a view in place of those of the view before; either may
-// be nil. A call that still has one of the latter finds it unknown.
+// renew replaces the lists of the old view with the lists of the new one. Either view may be nil. A
+// call that still uses an old list finds it unregistered.
 func (b *balancer) renew(before, now *view.View[base.Invoker]) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -87,10 +90,10 @@ func (b *balancer) renew(before, now *view.View[base.Invoker]) {
 	b.lists.Store(&lists)
 }
 
-// refreshEvery is how often weights are taken anew while instances warm up.
+// refreshEvery is the interval at which weights are recalculated while instances warm up.
 const refreshEvery = 10 * time.Second
 
-// weighed returns the weights of the list, taken at the first pick.
+// weighed returns the list with its weights. The first pick calculates them.
 func (x *balanced) weighed() *balance.List {
 	if l := x.list.Load(); l != nil {
 		return l
@@ -103,7 +106,7 @@ func (x *balanced) weighed() *balance.List {
 	return l
 }
 
-// follow takes the weights anew until they no longer grow, or the list is forgotten.
+// follow recalculates the weights periodically until they stop growing or the list is forgotten.
 func (x *balanced) follow(l *balance.List) {
 	if x.forgotten.Load() || !l.Growing() {
 		return
@@ -114,7 +117,7 @@ func (x *balanced) follow(l *balance.List) {
 	})
 }
 
-// members reads what the choice depends on.
+// members returns the properties of the instances that the pick depends on.
 func members(invokers []base.Invoker) []balance.Instance {
 	out := make([]balance.Instance, len(invokers))
 	for i, x := range invokers {
@@ -123,12 +126,12 @@ func members(invokers []base.Invoker) []balance.Instance {
 	return out
 }
 
-// registryWeight is the parameter in which a registry, as one among several, has
-// its weight.
+// registryWeight is the parameter that holds the weight of a registry if a reference has several
+// registries.
 const registryWeight = constant.RegistryKey + "." + constant.WeightKey
 
-// member reads weight, start and warm-up from an instance's URL. Weights per method
-// are not looked at: dubbo-go writes them for every method, without being asked.
+// member reads weight, start time and warm-up from an instance's URL. It ignores weights per
+// method: dubbo-go writes them for every method, even if the configuration has none.
 func member(url *common.URL) balance.Instance {
 	p := peerOf(url)
 	if p == nil {
@@ -143,9 +146,9 @@ func member(url *common.URL) balance.Instance {
 	return balance.Instance{Weight: weight, Since: since, Warmup: warmup, Load: &p.load}
 }
 
-// started returns when the instance started, and in which unit its record counts:
-// that of Go in seconds, that of Java in milliseconds. The time is zero if the record
-// does not say; dubbo-go then fills in the caller's own start, and leaves a mark.
+// started returns the start time of an instance, and the time unit of its record: seconds for Go,
+// milliseconds for Java. The time is zero if the record has none. In this case dubbo-go fills in
+// the caller's own start time and marks the URL.
 func started(url *common.URL) (since time.Time, unit time.Duration) {
 	own := true
 	url.RangeParams(func(key, _ string) bool {

@@ -12,13 +12,13 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 
-	"github.com/bluegreen-go/bluegreen/internal/view"
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// weighted returns instances that answer at once, alternately blue and green, with
-// the weights.
+// weighted returns instances with the given weights, alternately blue and green. They respond at
+// once.
 func weighted(weights ...int) []base.Invoker {
 	out := make([]base.Invoker, len(weights))
 	for i, w := range weights {
@@ -30,7 +30,7 @@ func weighted(weights ...int) []base.Invoker {
 	return out
 }
 
-// portions returns how much of many picks goes to each instance of the list.
+// portions picks many times and returns the fraction of picks for each instance of the list.
 func portions(b *balancer, list []base.Invoker) []float64 {
 	const picks = 20_000
 	count, out := map[base.Invoker]int{}, make([]float64, len(list))
@@ -117,7 +117,7 @@ func TestBalancerFollowsChanges(t *testing.T) {
 	}
 }
 
-// Each change of a group makes a new list that never changes, and a router for it.
+// Every change of a group creates a new fixed list and a router for it.
 func TestBalancerForgetsGroups(t *testing.T) {
 	p := newPath(t, sdk.Identity{Service: "gateway"})
 	p.router.fixed = true

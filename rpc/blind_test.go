@@ -4,19 +4,20 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The new code offers an interface that the old one does not have, and has dropped
-// another. Everybody converges all the same, but for new code that calls what is dropped,
-// and, by application, for who knows nothing else of a colour.
+// The new code offers an interface that the old code does not have, and no longer offers another
+// one. All processes converge, with two exceptions: new code that calls the removed interface, and,
+// in application mode, a process that knows no other interface of a colour.
 func TestInterfacesOfOneColor(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t)
+			w := newTestRegistry(t)
 			w.mode = mode
 			ch := active("checkout", 1, 0, 1, "order", "gateway")
 			ch.Stage.Blue = sdk.Registered
@@ -24,7 +25,7 @@ func TestInterfacesOfOneColor(t *testing.T) {
 			order := func(color string, provide ...string) {
 				cfg := w.config("order", color)
 				cfg.Provide = provide
-				dubbotest.Start(t, cfg)
+				w.launch(cfg)
 			}
 			order("green", "x.order", "x.old")
 			order("blue", "x.order", "x.new")
@@ -33,8 +34,8 @@ func TestInterfacesOfOneColor(t *testing.T) {
 			alone := w.start("desk", "", "x.new")
 			cfg := w.config("shop", "", "x.order", "x.new", "x.old")
 			cfg.Provide = nil
-			outside := dubbotest.Start(t, cfg)
-			eventually(t, "who calls a dropped interface is told", func() bool {
+			outside := w.launch(cfg)
+			eventually.True(t, "who calls a dropped interface is told", func() bool {
 				return fmt.Sprint(wrong.State().Channels[0].Blind) == "[order/blue]"
 			})
 			w.converged(1, fresh, old, outside)

@@ -3,11 +3,11 @@ package rpc
 import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/route"
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
 )
 
-// attribute is the invocation attribute that holds the call. The interceptor
-// makes it, the router decides with it, the filter reads it.
+// attribute is the invocation attribute that holds the call. The interceptor sets it; the router
+// and the client filter read it.
 const attribute = "bluegreen.call"
 
 func callOf(inv base.Invocation) *route.Call {
@@ -19,7 +19,7 @@ func callOf(inv base.Invocation) *route.Call {
 	return c
 }
 
-// refusal returns the error of a call that whenEmpty: fail has ended, or nil.
+// refusal returns the error of a call that was refused because of whenEmpty: fail, or nil.
 func refusal(c *route.Call) error {
 	d, service := c.Decided()
 	if !d.Refused {

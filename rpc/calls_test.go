@@ -7,34 +7,35 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
-// The other modes of registration keep colour and share as well.
+// Calls keep their colour and the share also in the other registration modes.
 func TestModesKeepTheirColour(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []string{dubbotest.Application, dubbotest.All} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, active("checkout", 1, 1, 3, "order", "payment"))
+			w := newTestRegistry(t, active("checkout", 1, 1, 3, "order", "payment"))
 			w.mode = mode
 			w.pair("payment")
 			w.start("pricing", "", "x.payment")
 			blue, green := w.pair("order", "x.payment", "x.pricing")
 			gateway := w.gateway(1, "x.order")
 			w.converged(1, blue, green)
-			got := gateway.Call("x.order", "x.payment;x.pricing(x.payment);x.payment", 400, 4)
+			got := gateway.Call("x.order", "x.payment;x.pricing(x.payment);x.payment", soak.Pick(60, 400), 4)
 			wantSticky(t, got)
-			if c := colors(got); c.Blue < 62 || c.Blue > 138 { // 100 ± 4.4 standard deviations
-				t.Errorf("%d of 400 requests were blue, want about 100", c.Blue)
-			}
+			wantShare(t, colors(got), 0.25)
 		})
 	}
 }
 
-// Attempts of one call go to one colour, whichever instances fail.
+// All attempts of one call go to one colour, whichever instances fail.
 func TestRetriesKeepTheirColour(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	var nodes []*dubbotest.Node
 	for range 2 {
 		blue, green := w.pair("order")
@@ -42,9 +43,9 @@ func TestRetriesKeepTheirColour(t *testing.T) {
 	}
 	cfg := w.config("gateway", "", "x.order")
 	cfg.Retries = 2
-	gateway := dubbotest.Start(t, cfg)
+	gateway := w.launch(cfg)
 	w.converged(1, gateway)
-	eventually(t, "the gateway sees all four", func() bool { return len(gateway.Call("x.order", "", 40, 1).Replies) == 4 })
+	eventually.True(t, "the gateway sees all four", func() bool { return len(gateway.Call("x.order", "", 40, 1).Replies) == 4 })
 	before := 0
 	for _, n := range nodes {
 		before += starts(n)
@@ -78,13 +79,14 @@ func starts(n *dubbotest.Node) int {
 // A caller keeps its connections when weights change.
 func TestConnectionsSurviveWeights(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	blue, green := w.pair("order")
 	gateway := w.gateway(1, "x.order")
 	gateway.Stream("x.order", "", 2)
 	progress(t, gateway, 50)
 	before := connections(t, blue.Cfg.Port, green.Cfg.Port)
-	for i := range 20 {
+	changes := soak.Pick(5, 20)
+	for i := range changes {
 		percent := 5 * (i + 1) % 99
 		w.publish(active("checkout", int64(i+2), percent, 100-percent, "order"))
 		w.converged(int64(i+2), blue, green, gateway)
@@ -95,12 +97,12 @@ func TestConnectionsSurviveWeights(t *testing.T) {
 		t.Errorf("connections %v have become %v", before, after)
 	}
 	wantSticky(t, gateway.StopStream())
-	if n := blue.Naming().Writes + green.Naming().Writes; n < 20 {
+	if n := blue.Naming().Writes + green.Naming().Writes; n < int64(changes) {
 		t.Errorf("%d registrations: the weights have not changed", n)
 	}
 }
 
-// connections returns the callers' ends of the TCP connections to ports.
+// connections returns the callers' ends of the TCP connections to the ports.
 func connections(t *testing.T, ports ...int) map[string]bool {
 	t.Helper()
 	f, err := os.Open("/proc/net/tcp")
@@ -127,11 +129,11 @@ func connections(t *testing.T, ports ...int) map[string]bool {
 	return found
 }
 
-// Serving processes are replaced one after the other, without waiting for callers
-// that can be told.
+// Serving processes are replaced one after the other, without draining them first. The callers
+// learn of each stop in time, so no call fails.
 func TestRollingRestarts(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	patient := func(color string) *dubbotest.Node {
 		cfg := w.config("order", color)
 		cfg.Quick = false
@@ -141,10 +143,10 @@ func TestRollingRestarts(t *testing.T) {
 	w.start("order", "green")
 	gateway := w.gateway(1, "x.order")
 	gateway.Stream("x.order", "@wait(20)", 4)
-	for range 5 {
+	for range soak.Pick(2, 5) {
 		next := patient("blue")
 		w.converged(1, next)
-		eventually(t, "the new process serves", func() bool { return starts(next) > 0 })
+		eventually.True(t, "the new process serves", func() bool { return starts(next) > 0 })
 		blue.Stop()
 		blue = next
 	}

@@ -11,11 +11,11 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
-	"github.com/bluegreen-go/bluegreen/internal/view"
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// urlOf makes a URL of "key=value" words.
+// urlOf returns a URL with parameters from "key=value" words.
 func urlOf(words string) *common.URL {
 	url := common.NewURLWithOptions(common.WithIp("10.0.0.1"), common.WithPort("20880"))
 	for word := range strings.FieldsSeq(words) {
@@ -25,13 +25,13 @@ func urlOf(words string) *common.URL {
 	return url
 }
 
-// consumer is the caller's own URL, which dubbo-go merges into those of providers.
+// consumer returns the caller's own URL, which dubbo-go merges into the URLs of providers.
 func consumer() *common.URL { return urlOf("interface=x.order application=gateway side=consumer") }
 
-// TestWhoseIsIt classifies what a caller called gateway finds in its lists.
-func TestWhoseIsIt(t *testing.T) {
-	at := func(app string, port uint64, words string) func(*whose) {
-		return func(w *whose) {
+// TestClassifier classifies the instances in the lists of a caller called gateway.
+func TestClassifier(t *testing.T) {
+	at := func(app string, port uint64, words string) func(*classifier) {
+		return func(w *classifier) {
 			meta := map[string]string{}
 			for word := range strings.FieldsSeq(words) {
 				k, v, _ := strings.Cut(word, "=")
@@ -42,7 +42,7 @@ func TestWhoseIsIt(t *testing.T) {
 	}
 	for _, c := range []struct {
 		name, provider, directory string
-		learn                     []func(*whose)
+		learn                     []func(*classifier)
 		want                      view.Class
 	}{
 		{name: "our keys", provider: "bg.service=order bg.color=blue application=other", want: view.Class{Service: "order", Color: sdk.Blue}},
@@ -55,34 +55,35 @@ func TestWhoseIsIt(t *testing.T) {
 		{name: "a colour, but no service", provider: "application=order bg.color=blue", want: view.Class{Service: "order", Color: sdk.Blue}},
 		{name: "without an application", provider: "side=provider", want: view.Class{}},
 		{name: "application mode, without keys", directory: constant.ServiceRegistryProtocol, provider: "side=provider",
-			learn: []func(*whose){at("order", 20880, "")}, want: view.Class{Service: "order"}},
+			learn: []func(*classifier){at("order", 20880, "")}, want: view.Class{Service: "order"}},
 		{name: "application mode, coloured from outside", directory: constant.ServiceRegistryProtocol, provider: "side=provider",
-			learn: []func(*whose){at("order", 20880, "bg.color=blue")}, want: view.Class{Service: "order", Color: sdk.Blue}},
+			learn: []func(*classifier){at("order", 20880, "bg.color=blue")}, want: view.Class{Service: "order", Color: sdk.Blue}},
 		{name: "application mode, named and coloured from outside", directory: constant.ServiceRegistryProtocol, provider: "side=provider",
-			learn: []func(*whose){at("orders", 20880, "bg.color=green bg.service=order")}, want: view.Class{Service: "order", Color: sdk.Green}},
+			learn: []func(*classifier){at("orders", 20880, "bg.color=green bg.service=order")}, want: view.Class{Service: "order", Color: sdk.Green}},
 		{name: "application mode, coloured from outside, then no more", directory: constant.ServiceRegistryProtocol, provider: "side=provider",
-			learn: []func(*whose){at("order", 20880, "bg.color=blue"), at("order", 20880, "")}, want: view.Class{Service: "order"}},
+			learn: []func(*classifier){at("order", 20880, "bg.color=blue"), at("order", 20880, "")}, want: view.Class{Service: "order"}},
 		{name: "application mode, our keys come first", directory: constant.ServiceRegistryProtocol, provider: "bg.service=order bg.color=green",
-			learn: []func(*whose){at("order", 20880, "bg.color=blue")}, want: view.Class{Service: "order", Color: sdk.Green}},
+			learn: []func(*classifier){at("order", 20880, "bg.color=blue")}, want: view.Class{Service: "order", Color: sdk.Green}},
 		{name: "application mode, another protocol's port", directory: constant.ServiceRegistryProtocol, provider: "side=provider",
-			learn: []func(*whose){at("order", 1, `dubbo.endpoints=[{"port":20880,"protocol":"tri"}]`)}, want: view.Class{Service: "order"}},
-		{name: "application mode, not told of", directory: constant.ServiceRegistryProtocol, provider: "side=provider", want: view.Class{}},
+			learn: []func(*classifier){at("order", 1, `dubbo.endpoints=[{"port":20880,"protocol":"tri"}]`)}, want: view.Class{Service: "order"}},
+		{name: "application mode, not listed", directory: constant.ServiceRegistryProtocol, provider: "side=provider", want: view.Class{}},
 		{name: "application mode, an address of two", directory: constant.ServiceRegistryProtocol, provider: "side=provider",
-			learn: []func(*whose){at("order", 20880, ""), at("stock", 20880, "")}, want: view.Class{}},
+			learn: []func(*classifier){at("order", 20880, ""), at("stock", 20880, "")}, want: view.Class{}},
 		{name: "application mode, an address of two, coloured from outside", directory: constant.ServiceRegistryProtocol, provider: "side=provider",
-			learn: []func(*whose){at("order", 20880, "bg.color=blue"), at("stock", 20880, "bg.color=green")}, want: view.Class{}},
+			learn: []func(*classifier){at("order", 20880, "bg.color=blue"), at("stock", 20880, "bg.color=green")}, want: view.Class{}},
 		{name: "application mode, an address of two, one named", directory: constant.ServiceRegistryProtocol, provider: "application=stock",
-			learn: []func(*whose){at("order", 20880, ""), at("stock", 20880, "")}, want: view.Class{Service: "stock"}},
+			learn: []func(*classifier){at("order", 20880, ""), at("stock", 20880, "")}, want: view.Class{Service: "stock"}},
 		{name: "application mode, an address that was another's", directory: constant.ServiceRegistryProtocol, provider: "side=provider",
-			learn: []func(*whose){at("order", 20880, ""), at("order", 1, ""), at("stock", 20880, "")}, want: view.Class{Service: "stock"}},
+			learn: []func(*classifier){at("order", 20880, ""), at("order", 1, ""), at("stock", 20880, "")}, want: view.Class{Service: "stock"}},
 		{name: "a fixed address", provider: "peer=true application=order", want: view.Class{}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := &whose{}
+			w := &classifier{}
 			for _, learn := range c.learn {
 				learn(w)
 			}
-			// The way of a record in interface mode: Nacos, the naming client, a URL.
+			// In interface mode, a record passes through Nacos and the naming client and becomes a
+			// URL.
 			raw := urlOf(c.provider)
 			meta := map[string]string{}
 			raw.RangeParams(func(k, v string) bool { meta[k] = v; return true })
@@ -94,9 +95,9 @@ func TestWhoseIsIt(t *testing.T) {
 			if got := meta[keyNameless]; got != "" {
 				t.Errorf("the registry's own record was changed: %v", meta)
 			}
-			classify := w.classifier(&common.URL{}, slog.New(slog.DiscardHandler))
+			classify := w.forDirectory(&common.URL{}, slog.New(slog.DiscardHandler))
 			if c.directory != "" {
-				classify = w.classifier(common.NewURLWithOptions(common.WithProtocol(c.directory)), slog.New(slog.DiscardHandler))
+				classify = w.forDirectory(common.NewURLWithOptions(common.WithProtocol(c.directory)), slog.New(slog.DiscardHandler))
 			}
 			if got := classify(&instance{url: raw.MergeURL(consumer())}); got != c.want {
 				t.Errorf("got %+v, want %+v", got, c.want)
@@ -105,10 +106,10 @@ func TestWhoseIsIt(t *testing.T) {
 	}
 }
 
-func TestWhoseWarnsOnce(t *testing.T) {
+func TestClassifierWarnsOnce(t *testing.T) {
 	var log bytes.Buffer
-	w := &whose{}
-	classify := w.classifier(&common.URL{}, slog.New(slog.NewTextHandler(&log, nil)))
+	w := &classifier{}
+	classify := w.forDirectory(&common.URL{}, slog.New(slog.NewTextHandler(&log, nil)))
 	for range 3 {
 		for _, words := range []string{"bg.service=order bg.color=purple", "bg.service=order bg.color=blue bg.proto=2", "bg.service=order bg.color=blue bg.proto=1"} {
 			classify(&instance{url: urlOf(words)})
@@ -116,7 +117,7 @@ func TestWhoseWarnsOnce(t *testing.T) {
 	}
 	for _, want := range []string{"color=purple", "proto=2"} {
 		if n := strings.Count(log.String(), want); n != 1 {
-			t.Errorf("%q was said %d times, want once:\n%s", want, n, log.String())
+			t.Errorf("%q was logged %d times, want once:\n%s", want, n, log.String())
 		}
 	}
 	if n := strings.Count(log.String(), "\n"); n != 2 {

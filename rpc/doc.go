@@ -1,17 +1,36 @@
-// Package rpc is the adapter for dubbo-go 3.3.2: one [Install] call makes a
-// process's calls keep to one colour and its registrations follow the rules.
+// Package rpc is the adapter for dubbo-go 3.3.2. One call of [Install] keeps the process's calls on
+// one colour, and makes its registrations follow the rules.
 //
-// What it sets up, all through dubbo-go's extension points:
+// Install uses dubbo-go's extension points to set up:
 //
-//   - a cluster interceptor, which finds the request's trail or makes one,
-//   - a router, which picks the instances of the decided colour before load
-//     balancing, so that the share is exact whatever the load balancer does,
-//   - a client filter, which writes the decisions into the attachments, and a
-//     provider filter, which reads them,
-//   - the naming client that dubbo-go registers with (package registry),
-//   - dubbo-go's own signal handler is off: [sdk.Client.Shutdown] stops the
-//     process in the right order.
+//   - a cluster interceptor, which finds or creates the trail of the request,
+//   - a router, which selects the instances of the decided colour before load balancing, so that the
+//     share is exact with every load balancer,
+//   - a client filter, which writes the decisions into the attachments, and a provider filter, which
+//     reads them,
+//   - the naming client that dubbo-go registers with (package registry).
 //
-// dubbo-go keeps its extensions in global maps, so there is one Install in the
-// life of a process, before dubbo.NewInstance, NewServer or NewClient.
+// Install also turns off dubbo-go's own signal handler: [sdk.Client.Shutdown] stops the process in
+// the right order.
+//
+// The workarounds for defects of dubbo-go are in rpc/internal/workaround, one file for each defect.
+// Those that are a few lines within other code remain here:
+//
+//   - the limit for replies that never arrive (replyLimit),
+//   - the mark of instances whose record names no application (keyNameless),
+//   - groups whose list has become empty (Route of colorRouter),
+//   - the brackets of IPv6 addresses (config of [Registry]),
+//   - the warning about provided-by (checkReference).
+//
+// In addition to exported functions, the package relies on these details of v3.3.2. Each has a test
+// that fails when the detail changes:
+//
+//   - the names of cluster strategies and load balancers (TestStrategiesAreKnown),
+//   - the work of the router chain apart from calling its routers (TestShortcutNeedsAllRouters),
+//   - the type of the callback of asynchronous calls (TestAsyncCountsUntilItsReply),
+//   - the name under which Nacos clients are pooled (TestInstanceAPIIsBornDrained,
+//     TestFileIsBornDrained; [Installed.Verify] at run time).
+//
+// dubbo-go keeps its extensions in global maps. A process therefore calls Install only once, before
+// dubbo.NewInstance, NewServer or NewClient.
 package rpc

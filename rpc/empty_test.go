@@ -7,17 +7,19 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A colour without instances: calls go to the other one, and each is counted.
+// If a colour has no instances, its calls go to the other colour, and each one is counted as a
+// crossing.
 func TestColourWithoutInstances(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	w.start("order", "green")
 	gateway := w.start("gateway", "", "x.order")
-	eventually(t, "the gateway sees green", func() bool { return len(gateway.Call("x.order", "", 1, 1).Replies) == 1 })
+	eventually.True(t, "the gateway sees green", func() bool { return len(gateway.Call("x.order", "", 1, 1).Replies) == 1 })
 	before, crossedBefore := decidedBlue(gateway), gateway.Crossings("checkout", "corrected")
 	got := gateway.Call("x.order", "", 200, 4)
 	wantSticky(t, got)
@@ -42,16 +44,16 @@ func decidedBlue(n *dubbotest.Node) (requests int64) {
 	return requests
 }
 
-// With whenEmpty: fail, a caller that has seen the colour before refuses.
+// With whenEmpty: fail, a caller that has seen the colour before refuses the call.
 func TestEmptyColourRefused(t *testing.T) {
 	t.Parallel()
 	fail := active("checkout", 1, 1, 1, "order")
 	fail.WhenEmpty = sdk.Fail
-	w := newWorld(t, fail)
+	w := newTestRegistry(t, fail)
 	blue, _ := w.pair("order")
 	gateway := w.gateway(1, "x.order")
 	blue.Kill()
-	eventually(t, "the gateway sees nothing of blue", func() bool {
+	eventually.True(t, "the gateway sees nothing of blue", func() bool {
 		blind := gateway.State().Channels[0].Blind
 		return len(blind) == 1 && blind[0] == "order/blue"
 	})
@@ -65,12 +67,12 @@ func TestEmptyColourRefused(t *testing.T) {
 	}
 }
 
-// All processes of a colour are killed in the middle of a ramp, under load. A
-// caller learns of it when its connections break, or from the registry: what may
-// fail is what was in flight, and what was sent until then.
+// All processes of a colour are killed during a ramp, under load. A caller notices this when its
+// connections break or when the registry reports it. Only calls in flight, and those sent before
+// the caller noticed, may fail.
 func TestColourKilled(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 3, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 3, "order"))
 	var blues []*dubbotest.Node
 	for range 2 {
 		blues = append(blues, w.start("order", "blue"))
@@ -79,7 +81,7 @@ func TestColourKilled(t *testing.T) {
 	const callers = 6
 	cfg := w.config("gateway", "", "x.order")
 	cfg.Retries = 2
-	gateway := dubbotest.Start(t, cfg)
+	gateway := w.launch(cfg)
 	w.converged(1, gateway)
 	gateway.Stream("x.order", "@wait(5)", callers)
 	progress(t, gateway, 100)
@@ -89,14 +91,14 @@ func TestColourKilled(t *testing.T) {
 	for _, n := range blues {
 		n.Kill()
 	}
-	eventually(t, "the gateway is told", func() bool { return fmt.Sprint(gateway.State().Channels[0].Blind) == "[order/blue]" })
+	eventually.True(t, "the gateway is told", func() bool { return fmt.Sprint(gateway.State().Channels[0].Blind) == "[order/blue]" })
 	noticed := time.Since(killed)
 	then := gateway.Streamed()
 	progress(t, gateway, 200)
 	got := gateway.StopStream()
 	t.Logf("noticed within %v; %d calls failed until then, %d after it, %d did not: %v",
 		noticed, sum(then.Errors), sum(got.Errors)-sum(then.Errors), sum(got.Replies), got.Errors)
-	// The longer it takes to know, the more calls are sent: one takes some 30 ms to fail.
+	// One call takes about 30 ms to fail. The later the gateway notices, the more calls it sends.
 	if limit := callers * (2 + int(noticed/(30*time.Millisecond))); sum(got.Errors) > limit {
 		t.Errorf("%d calls failed, want at most %d, those in flight and what each caller sent until it knew: %v", sum(got.Errors), limit, got.Errors)
 	}
@@ -111,10 +113,11 @@ func TestColourKilled(t *testing.T) {
 	}
 }
 
-// A drained process loses Nacos, and comes back: nobody is ever shown it.
+// A drained process loses its connection to Nacos and reconnects. It never becomes visible to
+// callers.
 func TestDrainedCutFromNacos(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, staged(1, 0, 1, sdk.Out, sdk.Full))
+	w := newTestRegistry(t, staged(1, 0, 1, sdk.Out, sdk.Full))
 	green := w.start("order", "green")
 	blue := w.start("order", "blue")
 	gateway := w.gateway(1, "x.order")
@@ -129,7 +132,7 @@ func TestDrainedCutFromNacos(t *testing.T) {
 	}
 	lasts(2 * time.Second)
 	w.dev.Readmit()
-	eventually(t, "blue's record is back", func() bool { _, ok := w.record(blue); return ok })
+	eventually.True(t, "blue's record is back", func() bool { _, ok := w.record(blue); return ok })
 	if _, ok := w.shown(blue); ok {
 		t.Error("blue came back enabled")
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Errors of [Install], [Installed.Verify] and, for ErrSimplified, of a provider's
-// registration.
+// Errors of [Install] and [Installed.Verify]. The registration of a provider can also fail with
+// ErrSimplified.
 var (
 	ErrInstalled  = errors.New("rpc: Install was called before in this process")
 	ErrNoRegistry = errors.New("rpc: no registry given")
@@ -16,8 +16,8 @@ var (
 	ErrSimplified = errors.New("rpc: a simplified registry drops the keys that callers know an instance's colour by: set simplified: false")
 )
 
-// EmptyColorError is the error of a call whose decided colour has no live
-// instance while the channel says whenEmpty: fail.
+// EmptyColorError is the error of a call for which the decided colour has no live instance, in a
+// channel with whenEmpty: fail.
 type EmptyColorError struct {
 	Service  string
 	Channel  string
@@ -25,7 +25,7 @@ type EmptyColorError struct {
 	Revision int64 // of the decision
 }
 
-// Error names service, channel, colour and revision.
+// Error returns a text with the service, channel, colour and revision.
 func (e *EmptyColorError) Error() string {
 	return fmt.Sprintf("bluegreen: no live %s instance of service %s (channel %s, decided at revision %d, whenEmpty: fail)",
 		e.Color, e.Service, e.Channel, e.Revision)

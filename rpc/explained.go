@@ -8,18 +8,18 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/nacosprobe"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
 )
 
-// explained is a naming client whose failed writes say why, and of which registry:
-// nacos-sdk-go says that it is not connected, whatever the reason.
+// explained is a naming client that adds the address of the registry and the cause to the error of
+// a failed write. nacos-sdk-go only reports that it is not connected, whatever the cause.
 type explained struct {
 	naming_client.INamingClient
 	address string
 	probe   *nacosprobe.Prober
 }
 
-// explainLimit bounds what a failed write waits for its reason.
+// explainLimit limits how long a failed write waits for the cause.
 const explainLimit = time.Second
 
 func (e explained) explain(ok bool, err error) (bool, error) {
@@ -31,17 +31,17 @@ func (e explained) explain(ok bool, err error) (bool, error) {
 	return ok, fmt.Errorf("%s: %w", e.address, e.probe.Explain(ctx, err))
 }
 
-// RegisterInstance registers.
+// RegisterInstance implements the naming client.
 func (e explained) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) {
 	return e.explain(e.INamingClient.RegisterInstance(param))
 }
 
-// BatchRegisterInstance registers.
+// BatchRegisterInstance implements the naming client.
 func (e explained) BatchRegisterInstance(param vo.BatchRegisterInstanceParam) (bool, error) {
 	return e.explain(e.INamingClient.BatchRegisterInstance(param))
 }
 
-// UpdateInstance updates.
+// UpdateInstance implements the naming client.
 func (e explained) UpdateInstance(param vo.UpdateInstanceParam) (bool, error) {
 	return e.explain(e.INamingClient.UpdateInstance(param))
 }

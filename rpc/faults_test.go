@@ -6,15 +6,16 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Processes start while Nacos is down, without last good rules: they come up, and
-// once they see each other all is as the rules say.
+// Processes start while Nacos is down, and have no stored rules. They start successfully. When they
+// see each other, calls follow the rules.
 func TestNacosDownAtStart(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	w.dev.Refuse(true)
 	began := time.Now()
 	blue := dubbotest.Spawn(t, w.config("order", "blue"))
@@ -40,12 +41,12 @@ func TestNacosDownAtStart(t *testing.T) {
 	}
 }
 
-// Nacos goes away under load and comes back, then crashes and loses what was
-// registered. No call fails, and while Nacos is away none leaves its colour; while
-// registrations come back one by one, a colour may be missing for a moment.
+// Nacos becomes unavailable under load and recovers. Then it crashes and loses all registrations.
+// No call fails, and no call changes its colour while Nacos is unavailable. While the processes
+// register again one by one, a colour may be missing for a moment.
 func TestNacosLost(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order", "payment"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order", "payment"))
 	w.pair("payment")
 	blue, green := w.pair("order", "x.payment")
 	gateway := w.gateway(1, "x.order")
@@ -58,7 +59,7 @@ func TestNacosLost(t *testing.T) {
 	back := func() {
 		t.Helper()
 		for _, n := range []*dubbotest.Node{blue, green} {
-			eventually(t, "the record is back", func() bool { weight, ok := w.shown(n); return ok && weight == 100 })
+			eventually.True(t, "the record is back", func() bool { weight, ok := w.shown(n); return ok && weight == 100 })
 		}
 	}
 	back()
@@ -67,25 +68,25 @@ func TestNacosLost(t *testing.T) {
 	}
 	w.publish(staged(2, 0, 1, sdk.Registered, sdk.Full))
 	w.converged(2, blue, green, gateway)
-	eventually(t, "blue's weight is lowered", func() bool { weight, ok := w.shown(blue); return ok && weight == 1 })
+	eventually.True(t, "blue's weight is lowered", func() bool { weight, ok := w.shown(blue); return ok && weight == 1 })
 	onlyTo(t, gateway, sdk.Green)
 	if got := gateway.StopStream(); len(got.Errors) > 0 {
 		t.Errorf("failed calls: %v", got.Errors)
 	}
 }
 
-// Pushes are lost: the poll finds the new rules.
+// Pushes are lost, and the poll finds the new rules.
 func TestPushesLost(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	w.pair("order")
 	cfg := w.config("gateway", "", "x.order")
 	cfg.PollMs = 500
-	gateway := dubbotest.Start(t, cfg)
+	gateway := w.launch(cfg)
 	w.converged(1, gateway)
 	w.dev.LosePushes(-1)
 	w.publish(active("checkout", 2, 0, 1, "order"))
-	eventually(t, "the poll finds the rules", func() bool { return gateway.State().Channels[0].Revision == 2 })
+	eventually.True(t, "the poll finds the rules", func() bool { return gateway.State().Channels[0].Revision == 2 })
 	got := gateway.Call("x.order", "", 50, 2)
 	wantSticky(t, got)
 	if c := colors(got); c.Blue != 0 {
@@ -93,17 +94,17 @@ func TestPushesLost(t *testing.T) {
 	}
 }
 
-// A write that Nacos confirmed and lost is found by comparing.
+// Nacos confirms a write but loses it. The process notices this when it compares the record.
 func TestLostRecordIsWrittenAgain(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	cfg := w.config("order", "blue")
 	cfg.ReconcileS = 1
 	blue, green := dubbotest.Start(t, cfg), w.start("order", "green")
 	w.converged(1, blue, green)
 	w.dev.Control("InstanceRequest", func(devstack.Request) (bool, error) { return true, nil })
 	w.publish(active("checkout", 2, 1, 4, "order"))
-	eventually(t, "the write was confirmed", func() bool {
+	eventually.True(t, "the write was confirmed", func() bool {
 		s := blue.Naming()
 		return s.Records[0].Confirmed && s.Records[0].Sent.Weight == 25
 	})
@@ -111,12 +112,13 @@ func TestLostRecordIsWrittenAgain(t *testing.T) {
 		t.Fatalf("weight %v: the write was not lost", weight)
 	}
 	w.dev.Control("InstanceRequest", nil)
-	eventually(t, "the record is written again", func() bool { weight, ok := w.shown(blue); return ok && weight == 25 })
-	eventually(t, "no drift is left", func() bool { return blue.Naming().Records[0].Drift == "" })
+	eventually.True(t, "the record is written again", func() bool { weight, ok := w.shown(blue); return ok && weight == 25 })
+	eventually.True(t, "no drift is left", func() bool { return blue.Naming().Records[0].Drift == "" })
 }
 
-// The connection is cut while a change is being written.
+// The connection breaks while a change is being written.
 func TestCutDuringUpdate(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name  string
 		fault func(dev *devstack.Server) (end func())
@@ -133,31 +135,31 @@ func TestCutDuringUpdate(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+			w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 			blue, green := w.pair("order")
 			gateway := w.gateway(1, "x.order")
 			w.converged(1, blue, green)
 			gateway.Stream("x.order", "", 2)
 			end := c.fault(w.dev)
 			w.publish(staged(2, 0, 1, sdk.Out, sdk.Full))
-			eventually(t, "the write is under way", func() bool {
+			eventually.True(t, "the write is under way", func() bool {
 				s := blue.Naming()
 				return !s.Records[0].Wanted.Enabled
 			})
 			onlyTo(t, gateway, sdk.Green)
 			w.dev.DropConnections()
 			end()
-			eventually(t, "blue is hidden", func() bool { i, ok := w.record(blue); return ok && !i.Enable })
+			eventually.True(t, "blue is hidden", func() bool { i, ok := w.record(blue); return ok && !i.Enable })
 			w.converged(2, blue, green, gateway)
 			wantSticky(t, gateway.StopStream())
 		})
 	}
 }
 
-// Somebody edits a weight at the console.
+// An operator edits a weight in the Nacos console.
 func TestConsoleOverride(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	cfg := w.config("order", "blue")
 	cfg.ReconcileS = 1
 	blue := dubbotest.Start(t, cfg)
@@ -168,7 +170,7 @@ func TestConsoleOverride(t *testing.T) {
 	if err := w.dev.UpdateInstance("DEFAULT_GROUP", serviceOf(blue), "127.0.0.1", uint64(blue.Cfg.Port), devstack.Overlay{Weight: &weight}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the override is reported", func() bool {
+	eventually.True(t, "the override is reported", func() bool {
 		return slices.Contains(blue.State().Channels[0].Blind, "registry: overridden")
 	})
 	if got, want := blue.Naming().Records[0].Drift, "weight is 7, not 100"; got != want {

@@ -12,25 +12,25 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 
-	"github.com/bluegreen-go/bluegreen/internal/route"
+	"github.com/bluegreen-go/bluegreen/internal/input/attributes"
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
 	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// clientFilter writes the decisions into the attachments. It runs once per
-// attempt, with the instance chosen, before the filter of OpenTelemetry.
+// clientFilter writes the decisions into the attachments. It runs once per attempt, after dubbo-go
+// has chosen the instance and before the OpenTelemetry filter.
 type clientFilter struct {
 	tracer *tracing.Tracer
-	next   filter.Filter // runs within this one; may be nil
+	next   filter.Filter // runs inside this filter; may be nil
 }
 
-// Invoke implements dubbo-go's filter.Filter. The call knows its request; the
-// context need not: the failback cluster tries again with that of another one.
+// Invoke implements dubbo-go's filter.Filter. It takes the trail from the call, not from the
+// context: the failback cluster can retry a call with the context of another request.
 func (f *clientFilter) Invoke(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
-	if isForked(invoker.GetURL()) {
-		inv = ofItsOwn(inv)
-	}
+	inv = workaround.OwnInvocation(invoker.GetURL(), inv)
 	c := callOf(inv)
 	trail := trailOf(ctx, c)
 	text := trail.Text()
@@ -51,9 +51,9 @@ func (f *clientFilter) Invoke(ctx context.Context, invoker base.Invoker, inv bas
 	return f.attempt(ctx, c, invoker, inv)
 }
 
-// write puts the decisions into the attachments unless they are there: attempts
-// made at the same time (forking) share the invocation, and dubbo-go reads its
-// attachments without a lock. The router has written them before.
+// write puts the decisions into the attachments unless they are already there. The router has
+// usually written them before. This matters for parallel attempts (forking): they share the
+// invocation, and dubbo-go reads its attachments without a lock.
 func write(tracer *tracing.Tracer, trail *tracing.Trail, inv base.Invocation) {
 	text := trail.Text()
 	if text == "" {
@@ -68,7 +68,8 @@ func write(tracer *tracing.Tracer, trail *tracing.Trail, inv base.Invocation) {
 	}
 }
 
-// attempt makes an attempt of a call, and counts it also if the call is over.
+// attempt makes one attempt of a call. It counts the attempt as in flight even if the call has
+// already ended.
 func (f *clientFilter) attempt(ctx context.Context, c *route.Call, invoker base.Invoker, inv base.Invocation) result.Result {
 	if c.Over() {
 		defer c.Attempt()()
@@ -83,12 +84,11 @@ func (f *clientFilter) attempt(ctx context.Context, c *route.Call, invoker base.
 	return res
 }
 
-// failbackLimit is how long a failed call of the failback cluster counts as under
-// way while the next attempt is awaited. dubbo-go waits 7 s at most, unless its
-// queue is long.
+// failbackLimit is how long a failed call of the failback cluster counts as in flight while it
+// waits for the next attempt. dubbo-go waits 7 s at most, unless its queue is long.
 const failbackLimit = 15 * time.Second
 
-// triesLater reports whether the cluster makes further attempts after the call.
+// triesLater reports whether the cluster makes further attempts after the call has returned.
 func triesLater(url *common.URL) bool {
 	return url != nil && url.GetParam(constant.ClusterKey, "") == constant.ClusterKeyFailback
 }
@@ -100,8 +100,8 @@ func trailOf(ctx context.Context, c *route.Call) *tracing.Trail {
 	return tracing.FromContext(ctx)
 }
 
-// dropStale empties the attachment of a request that carries nothing: a handler
-// that hands its context on sends what it was sent, also what was refused.
+// dropStale clears the attachment if the request carries no decisions. Otherwise a handler that
+// passes its context on would also forward the attachment it received, even one that was refused.
 func dropStale(trail *tracing.Trail, inv base.Invocation) {
 	if trail == nil {
 		return
@@ -112,9 +112,9 @@ func dropStale(trail *tracing.Trail, inv base.Invocation) {
 	renewBaggage(inv, "")
 }
 
-// renewBaggage puts the text in place of a decision that stands in a baggage
-// attachment. Only dubbo-go's filter for OpenTelemetry writes baggage anew; where
-// there is none, a handler's context sends on what the request came with.
+// renewBaggage replaces the decision in an existing baggage attachment with text. dubbo-go writes
+// new baggage only in its OpenTelemetry filter. Without this filter, a handler's context would
+// forward the baggage of the incoming request.
 func renewBaggage(inv base.Invocation, text string) {
 	var stale []string
 	switch v := inv.GetAttachmentInterface(baggageKey).(type) {
@@ -134,7 +134,8 @@ func renewBaggage(inv base.Invocation, text string) {
 // baggageKey is the attachment that holds W3C baggage.
 const baggageKey = "baggage"
 
-// forward goes on to the instance, which has the call under way meanwhile.
+// forward calls the next filter or the instance. The call counts as load of the instance until it
+// returns.
 func (f *clientFilter) forward(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
 	p := peerOf(invoker.GetURL())
 	if p != nil {
@@ -150,7 +151,8 @@ func (f *clientFilter) forward(ctx context.Context, invoker base.Invoker, inv ba
 	return f.next.Invoke(ctx, invoker, inv)
 }
 
-// check counts a call that a load balancer sent elsewhere than the router said.
+// check counts a crossing if the load balancer chose an instance of another colour than the router
+// decided.
 func check(c *route.Call, url *common.URL) {
 	if url == nil {
 		return
@@ -164,7 +166,7 @@ func check(c *route.Call, url *common.URL) {
 	}
 }
 
-// OnResponse is the next filter's, if there is one.
+// OnResponse implements filter.Filter. It calls the next filter, if there is one.
 func (f *clientFilter) OnResponse(ctx context.Context, res result.Result, invoker base.Invoker, inv base.Invocation) result.Result {
 	if f.next == nil {
 		return res
@@ -175,7 +177,7 @@ func (f *clientFilter) OnResponse(ctx context.Context, res result.Result, invoke
 	return f.next.OnResponse(ctx, res, invoker, inv)
 }
 
-// providerFilter reads the decisions from the attachments and counts the request
+// providerFilter reads the decisions from the attachments, and counts the request as in flight
 // while the handler runs.
 type providerFilter struct {
 	tracer  *tracing.Tracer
@@ -187,14 +189,31 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 	f.running.Add(1)
 	defer f.running.Add(-1)
 	text, found := inv.GetAttachment(tracing.Key)
-	if !found && f.tracer.Client().Rules().Asks() { // a caller without the SDK: the request is decided here
-		ctx = tracing.ContextWithAttributes(ctx, inv.GetAttachment)
+	if !found && f.tracer.Client().Rules().Asks() { // the caller has no SDK: this process decides the request
+		ctx = tracing.ContextWithAttributes(ctx, attachments(inv))
 	}
 	ctx, trail := f.tracer.Receive(ctx, text, found)
-	if trail.Open(f.tracer.Client().Activity()) {
-		defer trail.Close()
+	if !trail.Open(f.tracer.Client().Activity()) {
+		return invoker.Invoke(ctx, inv)
 	}
-	return invoker.Invoke(ctx, inv)
+	defer trail.Close()
+	res := invoker.Invoke(ctx, inv)
+	if res != nil && res.Error() != nil {
+		trail.Fail()
+	}
+	return res
+}
+
+// attachments returns the text attachments of a call as attributes. triple sends their names in
+// lower case, the dubbo protocol sends them unchanged; attribute names match in any case.
+func attachments(inv base.Invocation) sdk.Attributes {
+	values := make(map[string]string, len(inv.Attachments()))
+	for name := range inv.Attachments() {
+		if v, ok := inv.GetAttachment(name); ok {
+			values[name] = v
+		}
+	}
+	return func(name string) (string, bool) { return attributes.Get(values, name) }
 }
 
 // OnResponse does nothing.

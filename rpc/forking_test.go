@@ -15,7 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Attempts that are made at the same time write to attachments of their own.
+// Parallel attempts write to separate attachments.
 func TestForkedAttempts(t *testing.T) {
 	p := newPath(t, sdk.Identity{Service: "gateway"})
 	url := common.NewURLWithOptions(common.WithIp("10.0.0.1"), common.WithParamsValue(constant.ClusterKey, constant.ClusterKeyForking))

@@ -5,11 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// kinds are the interfaces that an app offers, by protocol and kind of service.
+// kinds returns the interfaces that the apps offer: one for each protocol and kind of service.
 func kinds(apps ...string) (all []string) {
 	for _, app := range apps {
 		for _, kind := range []string{"x.", "d.", "n.", "s."} {
@@ -19,15 +20,15 @@ func kinds(apps ...string) (all []string) {
 	return all
 }
 
-// manyForms is a world in which every app offers every kind of interface.
-func manyForms(t *testing.T, mode string) (w *world, gateway *dubbotest.Node, order []*dubbotest.Node) {
+// manyForms starts a registry in which every app offers every kind of interface.
+func manyForms(t *testing.T, mode string) (w *testRegistry, gateway *dubbotest.Node, order []*dubbotest.Node) {
 	t.Helper()
-	w = newWorld(t, active("checkout", 1, 1, 3, "order", "payment"))
+	w = newTestRegistry(t, active("checkout", 1, 1, 3, "order", "payment"))
 	w.mode = mode
 	start := func(app, color string, consume ...string) *dubbotest.Node {
 		cfg := w.config(app, color, consume...)
 		cfg.Provide = kinds(app)
-		return dubbotest.Start(t, cfg)
+		return w.launch(cfg)
 	}
 	start("payment", "blue")
 	start("payment", "green")
@@ -40,8 +41,8 @@ func manyForms(t *testing.T, mode string) (w *world, gateway *dubbotest.Node, or
 	return w, gateway, order
 }
 
-// wantShare fails the test unless about so large a part of the calls was blue: the
-// limit is 5 standard deviations, one run in a million.
+// wantShare fails the test unless the given part of the calls was blue. The tolerance is 5 standard
+// deviations, which a correct share exceeds in one of a million runs.
 func wantShare(t *testing.T, got sdk.PerColor[int], part float64) {
 	t.Helper()
 	n := float64(got.Blue + got.Green)
@@ -50,12 +51,14 @@ func wantShare(t *testing.T, got sdk.PerColor[int], part float64) {
 	}
 }
 
-// Every form of call keeps colour and share, and so do the calls that it causes.
+// Every form of call keeps its colour and the share, and so do the calls that it causes.
 func TestCallForms(t *testing.T) {
 	t.Parallel()
 	_, gateway, order := manyForms(t, dubbotest.Interface)
 	const nested = "x.payment;d.payment;n.payment;s.payment#Talk;x.pricing(d.payment;s.payment#Up);d.pricing(x.payment;n.payment#generic)"
 	plan := strings.NewReplacer("#Talk", dubbotest.Talk, "#Up", dubbotest.Up).Replace(nested)
+	var all sdk.PerColor[int]
+	requests := soak.Pick(10, 80)
 	for _, form := range []string{
 		"x.order", "d.order", "n.order",
 		"n.order" + dubbotest.Generic, "d.order" + dubbotest.Generic, "d.order" + dubbotest.Async,
@@ -65,15 +68,18 @@ func TestCallForms(t *testing.T) {
 			if got := gateway.Call(form, "", 1, 1); len(got.Errors) > 0 {
 				t.Fatal(got.Errors)
 			}
-			got := gateway.Call(form, plan, 80, 4)
+			got := gateway.Call(form, plan, requests, 4)
 			wantSticky(t, got)
-			wantShare(t, colors(got), 0.25)
+			c := colors(got)
+			wantShare(t, c, 0.25)
+			all.Blue, all.Green = all.Blue+c.Blue, all.Green+c.Green
 			one := gateway.CallAsOne(form, "d.payment;x.payment", 10, 2)
 			if len(one.Replies) != 1 || len(one.Errors) > 0 {
 				t.Errorf("one request's calls went to %v (errors %v), want one tree", one.Replies, one.Errors)
 			}
 		})
 	}
+	wantShare(t, all, 0.25)
 	for _, n := range order {
 		wantNothingArrived(t, n)
 		wantInFlight(t, n, 0)
@@ -81,8 +87,8 @@ func TestCallForms(t *testing.T) {
 	wantInFlight(t, gateway, 0)
 }
 
-// wantNothingArrived fails the test for calls that reached a node against the
-// decision that they carried.
+// wantNothingArrived fails the test if a node has received calls that were decided for the other
+// colour.
 func wantNothingArrived(t *testing.T, n *dubbotest.Node) {
 	t.Helper()
 	for _, d := range n.Counts().Decisions {

@@ -8,16 +8,18 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A caller that is only connected, and watches the provider's health, is nothing
-// that a restart would cut.
+// The health watch of a connected caller is not a request. A restart of the provider would
+// interrupt no work.
 func TestWatchedHealthIsNoRequest(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	blue, green := w.pair("order")
 	gateway := w.gateway(1, "x.order")
 	gateway.Call("x.order", "", 100, 2)
@@ -31,38 +33,38 @@ func TestWatchedHealthIsNoRequest(t *testing.T) {
 	}
 }
 
-// Handlers of the channel that lose or mix up contexts still call their own colour.
+// A handler in a channel that loses the context, or uses one of another request, still calls its
+// own colour.
 func TestHandlerLosesTheContext(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order", "payment"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order", "payment"))
 	w.pair("payment")
 	blue, green := w.pair("order", "x.payment")
 	gateway := w.gateway(1, "x.order")
 	w.converged(1, blue, green)
+	requests := soak.Pick(40, 200)
 	for _, plan := range []string{"@lost(x.payment)", "@stale(x.payment)", "@lost(x.payment);x.payment;@stale(x.payment)"} {
-		got := gateway.Call("x.order", plan, 200, 4)
+		got := gateway.Call("x.order", plan, requests, 4)
 		wantSticky(t, got)
-		if c := colors(got); c.Blue < 60 || c.Green < 60 {
-			t.Errorf("%s: split %+v of 200, want about half", plan, c)
-		}
+		wantShare(t, colors(got), 0.5)
 	}
 	for _, n := range []*dubbotest.Node{blue, green, gateway} {
-		eventually(t, "nothing is in flight at "+n.Cfg.App, func() bool {
+		eventually.True(t, "nothing is in flight at "+n.Cfg.App, func() bool {
 			return n.State().Channels[0].InFlight == sdk.PerColor[int64]{}
 		})
 	}
 }
 
-// A handler outside of the channel that uses an old request's context again calls
-// where that request went, and the call is counted while it runs.
+// A handler outside the channel uses the context of an old request again. Its call goes to the
+// colour of that request, and counts as in flight while it runs.
 func TestStaleContextOutsideTheChannel(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "payment"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "payment"))
 	w.pair("payment")
 	pricing := w.start("pricing", "", "x.payment")
 	gateway := w.start("gateway", "", "x.pricing")
 	w.converged(1, pricing)
-	eventually(t, "the gateway sees pricing", func() bool { return len(gateway.Call("x.pricing", "@stale", 1, 1).Errors) == 0 })
+	eventually.True(t, "the gateway sees pricing", func() bool { return len(gateway.Call("x.pricing", "@stale", 1, 1).Errors) == 0 })
 	got := gateway.Call("x.pricing", "@stale(x.payment)", 50, 4)
 	if len(got.Replies) != 1 || len(got.Errors) > 0 {
 		t.Errorf("replies %v, errors %v; want one and the same reply", got.Replies, got.Errors)
@@ -70,7 +72,7 @@ func TestStaleContextOutsideTheChannel(t *testing.T) {
 	wantInFlight(t, pricing, 0)
 }
 
-// wantInFlight waits until so many requests are in flight at a node.
+// wantInFlight waits until the given number of requests is in flight at a node.
 func wantInFlight(t *testing.T, n *dubbotest.Node, want int64) {
 	t.Helper()
 	var last sdk.ChannelReport
@@ -79,24 +81,24 @@ func wantInFlight(t *testing.T, n *dubbotest.Node, want int64) {
 			t.Logf("%s: %+v", n.Cfg.App, last)
 		}
 	}()
-	eventually(t, strconv.FormatInt(want, 10)+" in flight at "+n.Cfg.App, func() bool {
+	eventually.True(t, strconv.FormatInt(want, 10)+" in flight at "+n.Cfg.App, func() bool {
 		last = n.State().Channels[0]
 		return last.InFlight.Blue+last.InFlight.Green == want
 	})
 }
 
-// Goroutines that outlive their request call where it went. They are in flight
-// while they hold the trail, else only while they call.
+// A goroutine that outlives its request calls the colour of this request. It counts as in flight
+// all the time if it holds the trail, and otherwise only during its calls.
 func TestGoroutineOutlivesTheRequest(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "payment"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "payment"))
 	blue, green := w.pair("payment")
 	cfg := w.config("pricing", "", "x.payment")
 	cfg.TimeoutMs = 20000 // calls wait at the gate
-	pricing := dubbotest.Start(t, cfg)
+	pricing := w.launch(cfg)
 	gateway := w.start("gateway", "", "x.pricing")
 	w.converged(1, pricing, gateway)
-	eventually(t, "the gateway sees pricing", func() bool { return len(gateway.Call("x.pricing", "", 1, 1).Errors) == 0 })
+	eventually.True(t, "the gateway sees pricing", func() bool { return len(gateway.Call("x.pricing", "", 1, 1).Errors) == 0 })
 	wantInFlight(t, pricing, 0)
 	t.Run("holding the trail", func(t *testing.T) {
 		before := pricing.State().Channels[0].Starts
@@ -141,15 +143,15 @@ func wantColors(t *testing.T, want sdk.PerColor[int64], late dubbotest.Result) {
 	}
 }
 
-// A stranger cannot choose a colour at the edge; a trusted caller can.
+// An untrusted caller cannot choose a colour at the edge. A trusted caller can.
 func TestHeaderAtTheEdge(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	w.pair("order")
 	for _, trust := range []bool{false, true} {
 		cfg := w.config("gateway", "", "x.order")
 		cfg.HTTPPort, cfg.TrustHTTP = freeport.New(t), trust
-		gateway := dubbotest.Start(t, cfg)
+		gateway := w.launch(cfg)
 		w.converged(1, gateway)
 		got := dubbotest.Result{Replies: map[string]int{}}
 		for range 60 {

@@ -12,21 +12,23 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// Instances without the SDK whose metadata somebody edits, as `bluegreen registry
-// guard` does, have the colour that the metadata name: for callers by interface,
-// whom dubbo-go hands metadata, and for callers by application, whom it does not.
+// For instances without the SDK, an external tool such as `bluegreen registry guard` can write a
+// colour into the metadata. The instances then have this colour for all callers: dubbo-go passes
+// the metadata to callers by interface, but not to callers by application.
 func TestColoredFromOutside(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, active("checkout", 1, 1, 0, "order"))
+			w := newTestRegistry(t, active("checkout", 1, 1, 0, "order"))
 			w.mode = mode
 			record := "order"
 			if mode == dubbotest.Interface {
@@ -45,9 +47,9 @@ func TestColoredFromOutside(t *testing.T) {
 			}
 			cfg := w.config("order", "")
 			cfg.Plain, cfg.Version = true, "a"
-			a := dubbotest.Start(t, cfg)
+			a := w.launch(cfg)
 			cfg.Version = "b"
-			b := dubbotest.Start(t, cfg)
+			b := w.launch(cfg)
 			gateway := w.start("gateway", "", "x.order")
 			reachable(t, gateway, "x.order")
 			versions(t, gateway, "a", "b")
@@ -60,17 +62,16 @@ func TestColoredFromOutside(t *testing.T) {
 			}
 			edit(a, nil)
 			edit(b, nil)
-			eventually(t, "they have no colour any more", func() bool { return len(gateway.State().Uncoloured) == 2 })
+			eventually.True(t, "they have no colour any more", func() bool { return len(gateway.State().Uncoloured) == 2 })
 			versions(t, gateway, "a", "b")
 		})
 	}
 }
 
-// versions makes calls until the wanted versions of order answer, and then checks
-// that nobody else does.
+// versions makes calls until exactly the wanted versions of order respond.
 func versions(t *testing.T, caller *dubbotest.Node, want ...string) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("order's versions %v answer", want), func() bool {
+	eventually.True(t, fmt.Sprintf("order's versions %v answer", want), func() bool {
 		r := caller.Call("x.order", "", 30, 2)
 		if len(r.Errors) > 0 {
 			t.Fatalf("%v", r.Errors)
@@ -84,8 +85,8 @@ func versions(t *testing.T, caller *dubbotest.Node, want ...string) {
 	})
 }
 
-// operator is control on a world's Nacos.
-func (w *world) operator() (s *store.Store, warnings func() string) {
+// operator returns the operator's side of the Nacos.
+func (w *testRegistry) operator() (s *store.Store, warnings func() string) {
 	w.t.Helper()
 	n, err := nacos.Open(nacos.Config{Address: w.dev.Addr(), CacheDir: w.t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -113,28 +114,28 @@ func (w *world) operator() (s *store.Store, warnings func() string) {
 	}
 }
 
-// Of two services behind one interface only one is released at a time: the caller
-// who sees them reports it, and the second channel is refused.
+// If two services offer one interface, only one of them can be released at a time. A caller that
+// sees both reports this, and the second channel is refused.
 func TestInterfaceOfTwoChannels(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	w := newTestRegistry(t)
 	for _, app := range []string{"order", "stock"} {
 		for _, color := range []string{"blue", "green"} {
 			cfg := w.config(app, color)
 			cfg.Provide, cfg.PollMs = []string{"x.shared"}, 500
-			dubbotest.Start(t, cfg)
+			w.launch(cfg)
 		}
 	}
 	cfg := w.config("gateway", "", "x.shared")
 	cfg.PollMs = 500
-	gateway := dubbotest.Start(t, cfg)
+	gateway := w.launch(cfg)
 	control, warnings := w.operator()
 	for channel, service := range map[string]string{"checkout": "order", "goods": "stock"} {
 		if _, err := control.Create(t.Context(), channel, []string{service}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "the caller reports both services", func() bool { return slices.Equal(gateway.State().Shared, []string{"order,stock"}) })
+	eventually.True(t, "the caller reports both services", func() bool { return slices.Equal(gateway.State().Shared, []string{"order,stock"}) })
 	if _, err := control.Activate(t.Context(), "checkout", sdk.Release{ID: "r1"}); err != nil {
 		t.Fatal(err)
 	}

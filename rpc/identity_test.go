@@ -6,20 +6,21 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// odd starts a node that is unusual.
-func (w *world) odd(app, color string, s dubbotest.Special, consume ...string) *dubbotest.Node {
+// odd starts a node with special settings.
+func (w *testRegistry) odd(app, color string, s dubbotest.Special, consume ...string) *dubbotest.Node {
 	w.t.Helper()
 	cfg := w.config(app, color, consume...)
 	cfg.Special = s
-	return dubbotest.Start(w.t, cfg)
+	return w.launch(cfg)
 }
 
-// callers are the nodes that got an answer from somewhere, by app/color.
+// callees returns the nodes that have responded, as app/color, with the number of responses.
 func callees(r dubbotest.Result) map[string]int {
 	who := map[string]int{}
 	for tree, n := range r.Replies {
@@ -29,7 +30,7 @@ func callees(r dubbotest.Result) map[string]int {
 	return who
 }
 
-// logged counts the lines of a node's log that have all the words.
+// logged counts the lines in a node's log that contain all the words.
 func logged(n *dubbotest.Node, words ...string) (lines int) {
 	for line := range strings.Lines(n.Log()) {
 		if !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(line, w) }) {
@@ -39,18 +40,18 @@ func logged(n *dubbotest.Node, words ...string) (lines int) {
 	return lines
 }
 
-// wantWarning waits for a line in the log of a node with all of the words, and
-// checks that there is one only.
+// wantWarning waits for a line with all the words in a node's log, and checks that there is only
+// one.
 func wantWarning(t *testing.T, n *dubbotest.Node, words ...string) {
 	t.Helper()
-	eventually(t, n.Cfg.App+" warns", func() bool { return logged(n, words...) > 0 })
+	eventually.True(t, n.Cfg.App+" warns", func() bool { return logged(n, words...) > 0 })
 	if got := logged(n, words...); got != 1 {
 		t.Errorf("%s warned %d times, want once", n.Cfg.App, got)
 	}
 }
 
-// wantCalls makes calls until all of the wanted answer, and checks that nobody
-// else did and none failed.
+// wantCalls makes calls until all wanted nodes have responded. It fails the test if another node
+// responds or a call fails.
 func wantCalls(t *testing.T, caller *dubbotest.Node, iface string, want ...string) {
 	t.Helper()
 	who := map[string]int{}
@@ -59,7 +60,7 @@ func wantCalls(t *testing.T, caller *dubbotest.Node, iface string, want ...strin
 			t.Logf("%s was answered by %v", iface, who)
 		}
 	}()
-	eventually(t, fmt.Sprintf("%s is answered by %v", iface, want), func() bool {
+	eventually.True(t, fmt.Sprintf("%s is answered by %v", iface, want), func() bool {
 		r := caller.Call(iface, "", 30, 2)
 		if len(r.Errors) > 0 {
 			t.Fatalf("%s: %v", iface, r.Errors)
@@ -76,12 +77,12 @@ func wantCalls(t *testing.T, caller *dubbotest.Node, iface string, want ...strin
 	}
 }
 
-// Every way to register can be read by every way to look: interface, application
-// and both, for callers and for callees.
+// Callers and providers can use any combination of registration modes: by interface, by
+// application, or both.
 func TestModesOfRegistration(t *testing.T) {
 	t.Parallel()
 	modes := []string{dubbotest.Interface, dubbotest.Application, dubbotest.All}
-	w := newWorld(t, active("checkout", 1, 1, 0, "order-interface", "order-application", "order-all"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 0, "order-interface", "order-application", "order-all"))
 	for _, w.mode = range modes {
 		w.pair("order-" + w.mode)
 	}
@@ -106,23 +107,24 @@ func TestModesOfRegistration(t *testing.T) {
 	}
 }
 
-// Providers without the SDK beside coloured ones of a service of the channel: they
-// serve only where no coloured one lives, and the callers' reports name them.
+// Providers without the SDK run next to coloured ones of the same service. They serve only while no
+// coloured one is live, and the reports of the callers list them.
 func TestNeutralProviders(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application, dubbotest.All} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+			w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 			w.mode = mode
 			cfg := w.config("order", "")
 			cfg.Plain = true
-			plain := dubbotest.Start(t, cfg)
+			plain := w.launch(cfg)
 			gateway := w.start("gateway", "", "x.order")
 			reachable(t, gateway, "x.order")
 			wantCalls(t, gateway, "x.order", "order/neutral")
 			blue, green := w.pair("order")
-			// Having seen only neutral ones, the caller had converged before.
-			eventually(t, "a coloured one is seen", func() bool { return callees(gateway.Call("x.order", "", 1, 1))["order/neutral"] == 0 })
+			// The caller had converged before, because it had seen only neutral instances.
+			eventually.True(t, "a coloured one is seen", func() bool { return callees(gateway.Call("x.order", "", 1, 1))["order/neutral"] == 0 })
 			w.converged(1, gateway)
 			wantCalls(t, gateway, "x.order", "order/blue", "order/green")
 			want := []sdk.Sighting{{Service: "order", Address: fmt.Sprint("127.0.0.1:", plain.Cfg.Port)}}
@@ -131,7 +133,7 @@ func TestNeutralProviders(t *testing.T) {
 			}
 			blue.Stop()
 			green.Stop()
-			eventually(t, "neutral ones serve again", func() bool {
+			eventually.True(t, "neutral ones serve again", func() bool {
 				r := gateway.Call("x.order", "", 20, 2)
 				return len(r.Errors) == 0 && callees(r)["order/neutral"] == 20
 			})
@@ -139,14 +141,14 @@ func TestNeutralProviders(t *testing.T) {
 	}
 }
 
-// Interfaces with group and version are as good as others. dubbo-go v3.3.2 finds
-// nobody on Nacos for a group or version that is a wildcard or a list, with the SDK
-// as without it.
+// Interfaces with a group and version work like others. With a wildcard or a list as group or
+// version, dubbo-go v3.3.2 finds no instances in Nacos, with or without the SDK.
 func TestGroupAndVersion(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, active("checkout", 1, 1, 0, "order"))
+			w := newTestRegistry(t, active("checkout", 1, 1, 0, "order"))
 			w.mode = mode
 			exact := dubbotest.Special{Group: "a", Version: "1.0"}
 			w.odd("order", "blue", exact)
@@ -158,7 +160,7 @@ func TestGroupAndVersion(t *testing.T) {
 				for _, plain := range []bool{false, true} {
 					cfg := w.config("gateway", "", "x.order")
 					cfg.Special, cfg.Plain = s, plain
-					r := dubbotest.Start(t, cfg).Call("x.order", "", 1, 1)
+					r := w.launch(cfg).Call("x.order", "", 1, 1)
 					if len(r.Errors) != 1 || !strings.Contains(fmt.Sprint(r.Errors), "No provider available") {
 						t.Errorf("group %q version %q, plain %t: %v; dubbo-go finds providers now: the documents say otherwise", s.Group, s.Version, plain, r)
 					}
@@ -168,23 +170,24 @@ func TestGroupAndVersion(t *testing.T) {
 	}
 }
 
-// One interface that two applications offer.
+// Two applications offer the same interface.
 func TestInterfaceOfTwoApplications(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, active("checkout", 1, 1, 0, "order", "stock"))
+			w := newTestRegistry(t, active("checkout", 1, 1, 0, "order", "stock"))
 			w.mode = mode
 			for _, app := range []string{"order", "stock"} {
 				for _, color := range []string{"blue", "green"} {
 					cfg := w.config(app, color)
 					cfg.Provide, cfg.PollMs = []string{"x.shared"}, 500
-					dubbotest.Start(t, cfg)
+					w.launch(cfg)
 				}
 			}
 			cfg := w.config("gateway", "", "x.shared")
-			cfg.PollMs = 500 // two documents at once: nacos-sdk-go can lose the push of one
-			gateway := dubbotest.Start(t, cfg)
+			cfg.PollMs = 500 // nacos-sdk-go can lose one of two pushes that arrive at the same time
+			gateway := w.launch(cfg)
 			w.converged(1, gateway)
 			wantCalls(t, gateway, "x.shared", "order/blue", "stock/blue")
 
@@ -201,32 +204,33 @@ func TestInterfaceOfTwoApplications(t *testing.T) {
 			if gateway.Crossings("", "ambiguous") == 0 {
 				t.Error("calls that keep to no colour were not counted")
 			}
-			eventually(t, "the report names the services", func() bool {
+			eventually.True(t, "the report names the services", func() bool {
 				return slices.Equal(gateway.State().Shared, []string{"order,stock"})
 			})
 		})
 	}
 }
 
-// What a simplified registry makes of a registration has no keys of ours: nothing
-// is registered, and the log says why. Where interfaces register the process ends;
-// dubbo-go v3.3.2 goes on where only applications do.
+// A simplified registry removes the SDK's keys from a registration. Nothing is then registered, and
+// the log contains the reason. With registration by interface the process ends. With registration
+// by application only, dubbo-go v3.3.2 continues.
 func TestSimplifiedRegistry(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application, dubbotest.All} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t)
+			w := newTestRegistry(t)
 			w.mode = mode
 			cfg := w.config("order", "blue")
 			cfg.Special.Simplified = true
 			n := dubbotest.Spawn(t, cfg)
 			if mode == dubbotest.Application {
 				n.Ready()
-				eventually(t, "Verify says it", func() bool { return strings.Contains(n.Verify(), rpc.ErrSimplified.Error()) })
+				eventually.True(t, "Verify says it", func() bool { return strings.Contains(n.Verify(), rpc.ErrSimplified.Error()) })
 			} else if n.ExitCode() == 0 {
 				t.Error("exit code 0")
 			}
-			eventually(t, "the log names the registry", func() bool {
+			eventually.True(t, "the log names the registry", func() bool {
 				return logged(n, rpc.ErrSimplified.Error(), cfg.Registry) == 1
 			})
 			for _, service := range w.dev.Services("DEFAULT_GROUP") {
@@ -238,16 +242,16 @@ func TestSimplifiedRegistry(t *testing.T) {
 	}
 }
 
-// Calls to an address that the program gave keep to no colour, never fail for it,
-// and are counted; the log says so once for the interface.
+// Calls to an address that the program configured ignore the colour, do not fail because of it, and
+// count as crossings. The log contains one warning per interface.
 func TestDirectAddress(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 0, "order", "cart"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 0, "order", "cart"))
 	blue, green := w.pair("order")
 	direct := map[string]string{"x.order": fmt.Sprintf("tri://127.0.0.1:%d;tri://127.0.0.1:%d", blue.Cfg.Port, green.Cfg.Port)}
 	for _, caller := range []*dubbotest.Node{
 		w.odd("gateway", "", dubbotest.Special{Direct: direct}, "x.order"),
-		w.odd("cart", "blue", dubbotest.Special{Direct: direct}, "x.order"), // itself of the channel
+		w.odd("cart", "blue", dubbotest.Special{Direct: direct}, "x.order"), // belongs to the channel
 	} {
 		w.converged(1, caller)
 		wantCalls(t, caller, "x.order", "order/blue", "order/green")
@@ -259,10 +263,10 @@ func TestDirectAddress(t *testing.T) {
 	}
 }
 
-// dubbo-go v3.3.2 finds nobody if it is told whose an interface is.
+// dubbo-go v3.3.2 finds no instances if provided-by names the application of an interface.
 func TestProvidedBy(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 0, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 0, "order"))
 	w.mode = dubbotest.Application
 	w.pair("order")
 	caller := w.odd("gateway", "", dubbotest.Special{ProvidedBy: "order"}, "x.order")
@@ -272,15 +276,15 @@ func TestProvidedBy(t *testing.T) {
 	}
 }
 
-// A name that the configuration gives the connection hides it from Install.
+// If the configuration names the connection, Install cannot find it.
 func TestNamedConnection(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	order := w.odd("order", "blue", dubbotest.Special{ClientName: "mine"})
-	eventually(t, "Verify names it", func() bool {
+	eventually.True(t, "Verify names it", func() bool {
 		got := order.Verify()
 		return strings.Contains(got, rpc.ErrNotOwned.Error()) && strings.Contains(got, `remote-client-name "mine"`)
 	})
 	gateway := w.odd("gateway", "", dubbotest.Special{ClientName: "mine"}, "x.order")
-	wantWarning(t, gateway, "Install was told", `remote-client-name "mine"`)
+	wantWarning(t, gateway, "Install got", `remote-client-name "mine"`)
 }

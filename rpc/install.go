@@ -3,7 +3,9 @@ package rpc
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -19,14 +21,15 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
 	"dubbo.apache.org/dubbo-go/v3/metadata/info"
 	"dubbo.apache.org/dubbo-go/v3/metadata/mapping"
-	_ "dubbo.apache.org/dubbo-go/v3/metadata/mapping/metadata" // the mapping that is made patient
+	_ "dubbo.apache.org/dubbo-go/v3/metadata/mapping/metadata" // provides the mapping that workaround.NewMapping wraps
 
 	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Names under which the parts stand in dubbo-go's extension maps.
+// Names of the SDK's parts in dubbo-go's extension maps.
 const (
 	extensionName      = "bluegreen"
 	clientFilterName   = "bluegreenClient"
@@ -34,18 +37,23 @@ const (
 	providerFilterName = "bluegreenProvider"
 )
 
-// installed guards the one Install of the process.
+// installed ensures that a process installs the adapter only once.
 var installed atomic.Bool
 
-// Installed is the adapter at work.
+// Installed is the installed adapter.
 type Installed struct {
 	tracer  *tracing.Tracer
-	naming  []*registry.Naming
-	told    []Registry // as Install was
 	routers *routers
+	found   bool // attachTo installed the adapter: it takes registries over when dubbo-go connects to them
 
-	exported atomic.Int32 // services that this process offers
-	running  atomic.Int64 // handlers at work
+	mu         sync.Mutex
+	naming     []*registry.Naming
+	controlled []Registry // the registries of naming, in the same order
+	refusal    error      // reason to refuse all registrations; nil: they are allowed
+
+	exported atomic.Int32 // number of services that this process offers
+	weight   atomic.Value // string: the provider's weight, as dubbo-go registers it for interfaces
+	running  atomic.Int64 // number of running handlers
 	shutdown *global.ShutdownConfig
 }
 
@@ -61,58 +69,89 @@ type config struct {
 	naming   []registry.Option
 }
 
-// WithShutdown passes options to dubbo-go's graceful shutdown, such as its
-// timeouts; those of the dubbo configuration are not looked at.
+// WithShutdown passes options to dubbo-go's graceful shutdown, such as its timeouts. The shutdown
+// settings in the dubbo configuration have no effect.
 func WithShutdown(opts ...graceful_shutdown.Option) Option {
 	return optionFunc(func(c *config) { c.shutdown = append(c.shutdown, opts...) })
 }
 
-// WithRegistryOptions passes options to the decorated naming clients.
+// WithRegistryOptions passes options to the naming clients that Install creates.
 func WithRegistryOptions(opts ...registry.Option) Option {
 	return optionFunc(func(c *config) { c.naming = append(c.naming, opts...) })
 }
 
-// Install hooks the SDK into dubbo-go. registries names the Nacos registries that
-// dubbo-go will use, each exactly as its configuration does. It waits up to 3 s
-// for the rules, so that the first registration is right at once.
+// Install connects the SDK with dubbo-go. registries lists the Nacos registries that dubbo-go will
+// use, each exactly as in dubbo-go's configuration. Install waits up to 3 s for the rules, so that
+// the first registration already follows them.
 //
-// The client's Shutdown stops dubbo-go as well; a program calls it where it used
-// to rely on dubbo-go's signal handler. Install returns [ErrInstalled] when
-// called twice.
+// Shutdown of the SDK's client also stops dubbo-go. The program must call it, because dubbo-go's
+// own signal handler is off. A second call of Install returns [ErrInstalled].
 func Install(tracer *tracing.Tracer, registries []Registry, opts ...Option) (*Installed, error) {
 	if len(registries) == 0 {
 		return nil, ErrNoRegistry
-	}
-	if !installed.CompareAndSwap(false, true) {
-		return nil, ErrInstalled
 	}
 	cfg := config{}
 	for _, o := range opts {
 		o.apply(&cfg)
 	}
-	client := tracer.Client()
-	in := &Installed{tracer: tracer, routers: newRouters(tracer)}
-	graceful_shutdown.Init(append(cfg.shutdown, graceful_shutdown.WithoutInternalSignal(), in.keep)...)
-	client.OnShutdown(sdk.StopRPC, "dubbo-go", in.stop)
+	in, err := newInstalled(tracer, cfg)
+	if err != nil {
+		return nil, err
+	}
 	for _, r := range registries {
-		n, err := r.own(in, cfg.naming)
-		if err != nil {
-			return nil, fmt.Errorf("rpc: registry %s: %w", r.Address, err)
+		if err := in.own(r, cfg.naming); err != nil {
+			return nil, err
 		}
-		in.naming, in.told = append(in.naming, n), append(in.told, r)
 	}
 	in.extend()
-	client.AddPart("rpc", part{in})
-	if err := client.WaitLoaded(context.Background()); err != nil {
-		client.Logger().Warn("bluegreen: starting without rules", "error", err)
-	}
+	in.awaitRules()
 	return in, nil
 }
 
-// extend registers everything in dubbo-go's extension maps.
+// newInstalled replaces dubbo-go's handling of shutdown. It returns [ErrInstalled] if the process
+// has called it before.
+func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
+	if !installed.CompareAndSwap(false, true) {
+		return nil, ErrInstalled
+	}
+	in := &Installed{tracer: tracer, routers: newRouters(tracer)}
+	// dubbo-go's signal handler calls os.Exit, so deferred functions of the program may not run. With
+	// registry-type "all", it removes only one of the two registrations.
+	graceful_shutdown.Init(append(cfg.shutdown, graceful_shutdown.WithoutInternalSignal(), in.keep)...)
+	tracer.Client().OnShutdown(sdk.StopRPC, "dubbo-go", in.stop)
+	return in, nil
+}
+
+// own puts the SDK between dubbo-go and a registry that dubbo-go has not connected to yet.
+func (in *Installed) own(r Registry, opts []registry.Option) error {
+	n, err := r.own(in, opts)
+	if err != nil {
+		return fmt.Errorf("rpc: registry %s: %w", r.Address, err)
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.naming, in.controlled = append(in.naming, n), append(in.controlled, r)
+	if in.refusal != nil {
+		n.Refuse(in.refusal)
+	}
+	return nil
+}
+
+// awaitRules waits a limited time for the rules, so that the first registration already follows
+// them.
+func (in *Installed) awaitRules() {
+	client := in.tracer.Client()
+	if err := client.WaitLoaded(context.Background()); err != nil {
+		client.Logger().Warn("bluegreen: starting without rules", "error", err)
+	}
+}
+
+// extend registers the SDK's parts in dubbo-go's extension maps.
 func (in *Installed) extend() {
 	shared := &interceptor{tracer: in.tracer}
 	cluster.SetClusterInterceptor(extensionName, func() cluster.Interceptor { return shared })
+	// dubbo-go's own tag routing (dubbo.tag) cannot select the colour: callers without a tag never get
+	// instances with one.
 	extension.SetRouterFactory(extensionName, func() router.PriorityRouterFactory { return in.routers })
 	extension.SetLoadbalance(LoadBalancer, func() loadbalance.LoadBalance { return &in.routers.balancer })
 	in.routers.shorten()
@@ -122,15 +161,25 @@ func (in *Installed) extend() {
 		return &clientFilter{tracer: in.tracer, next: next}
 	})
 	extension.SetFilter(providerFilterName, func() filter.Filter { return &providerFilter{in.tracer, &in.running} })
-	hash := &consistentHash{}
+	hash := &workaround.ConsistentHash{}
 	extension.SetLoadbalance(constant.LoadBalanceKeyConsistentHashing, func() loadbalance.LoadBalance { return hash })
 	extension.SetConfigPostProcessor(extensionName, in)
-	names := patientMapping{extension.GetGlobalServiceNameMapping(), in.tracer.Client().Logger()}
+	names := workaround.NewMapping(extension.GetGlobalServiceNameMapping(), in.tracer.Client())
 	extension.SetGlobalServiceNameMapping(func() mapping.ServiceNameMapping { return names })
-	common.SetCompareURLEqualFunc(equalButWeight(common.GetCompareURLEqualFunc()))
+	common.SetCompareURLEqualFunc(workaround.EqualButWeight(common.GetCompareURLEqualFunc()))
+	// By application, callers get only the parameters in IncludeKeys, and not the metadata of the
+	// instance. By interface, they get the metadata.
 	for _, key := range []string{registry.KeyService, registry.KeyColor, registry.KeyLane, registry.KeyVersion, registry.KeyProto} {
 		info.IncludeKeys.Add(key)
 	}
+	if id := in.tracer.Client().Identity(); id.Color != sdk.Neutral || id.Lane != "" {
+		// The metadata of an application are published only once, while the weight of the instance
+		// follows the rules. Callers in Java prefer a weight in the metadata, so it must not be
+		// there.
+		info.IncludeKeys.Remove(constant.WeightKey)
+	}
+	in.tracer.Client().AddPart("rpc", part{in})
+	in.tracer.Client().AddPart("failures", sdk.PartFunc(func(*sdk.Channel) []string { return nil })) // the provider's filter counts them
 }
 
 // PostProcessReferenceConfig implements dubbo-go's config.ConfigPostProcessor.
@@ -139,9 +188,9 @@ func (in *Installed) PostProcessReferenceConfig(url *common.URL) {
 	url.SetParam(constant.ReferenceFilterKey, clientFilters(url.GetParam(constant.ReferenceFilterKey, "")))
 }
 
-// clientFilters puts the client filter in front of a list of filters. dubbo-go's
-// shutdown filter, which is the first unless a program says otherwise, runs within
-// it: see [peer].
+// clientFilters adds the client filter at the front of a list of filters. dubbo-go's shutdown
+// filter is the first in the list unless the program configures another order. It then runs inside
+// the client filter, see [peer].
 func clientFilters(list string) string {
 	if rest, found := strings.CutPrefix(list+",", constant.GracefulShutdownConsumerFilterKey+","); found {
 		return join(clientShutdownName, strings.TrimSuffix(rest, ","))
@@ -149,9 +198,9 @@ func clientFilters(list string) string {
 	return join(clientFilterName, list)
 }
 
-// ownServices are what dubbo-go offers besides the program's services. Their
-// calls are no requests: a caller's watch of a provider's health lasts as long as
-// the connection.
+// ownServices are the services that dubbo-go offers in addition to the program's own. Their calls
+// do not count as requests: when a caller watches the health of a provider, this call lasts as long
+// as the connection.
 var ownServices = map[string]bool{
 	constant.HealthCheckServiceInterface: true, constant.ReflectionServiceInterface: true,
 	constant.MetadataServiceName: true, constant.MetadataServiceV2Name: true,
@@ -175,9 +224,8 @@ func (in *Installed) PostProcessServiceConfig(url *common.URL) {
 	if id.Lane != "" {
 		url.SetParam(registry.KeyLane, id.Lane)
 	}
-	if id.Color != sdk.Neutral || id.Lane != "" { // the weight is that of the rules
-		url.DelParam(constant.WeightKey)
-		dropMethodWeights(url)
+	if id.Color != sdk.Neutral || id.Lane != "" {
+		in.weight.Store(url.GetParam(constant.WeightKey, ""))
 	}
 	in.checkName(url.GetParam(constant.ApplicationKey, ""), id.Service)
 	if in.exported.Add(1) == 1 {
@@ -192,21 +240,24 @@ func join(a, b string) string {
 	return a + "," + b
 }
 
-// checkName makes registrations fail if dubbo-go knows the process by another
-// name than the SDK.
+// checkName refuses all registrations if dubbo-go's application name differs from the SDK's service
+// name.
 func (in *Installed) checkName(application, service string) {
 	if application == "" || application == service {
 		return
 	}
 	err := fmt.Errorf("%w: dubbo-go's application name is %q, the SDK's service %q", sdk.ErrServiceNames, application, service)
+	in.mu.Lock()
+	in.refusal = err
 	for _, n := range in.naming {
 		n.Refuse(err)
 	}
+	in.mu.Unlock()
 	in.tracer.Client().Logger().Error("bluegreen: refusing to register", "error", err)
 }
 
-// ownedWithin is how soon after its first export a provider's registration must
-// have passed through the decorator.
+// ownedWithin is the time after the first export within which a registration must have passed
+// through the SDK's naming client.
 const ownedWithin = 10 * time.Second
 
 func (in *Installed) alarmUnlessOwned() {
@@ -216,17 +267,21 @@ func (in *Installed) alarmUnlessOwned() {
 	}
 }
 
-// Verify reports [ErrNotOwned] if this process offers services and none of their
-// registrations has passed through the SDK; the error names the registries that
-// dubbo-go uses instead. It reports [ErrSimplified] for a registry that drops our
-// keys. dubbo-go registers a moment after the server listens, and until then there is
-// an error too: repeat the call for some seconds. A program that goes on after an error
-// that stays is never drained.
+// Verify checks that the SDK controls the registrations of this process. It returns nil if the
+// process offers no services.
+//
+// It returns [ErrNotOwned] if no registration has passed through the SDK; the error names the
+// registries that dubbo-go uses instead. It returns [ErrSimplified] if a registry drops the SDK's
+// keys.
+//
+// dubbo-go registers a moment after the server starts to listen, and Verify returns an error until
+// then: repeat the call for some seconds. If the error remains, a release cannot drain this
+// process.
 func (in *Installed) Verify() error {
 	if in.exported.Load() == 0 {
 		return nil
 	}
-	for _, n := range in.naming {
+	for _, n := range in.Naming() {
 		if n.Status().Writes > 0 {
 			return nil
 		}
@@ -237,7 +292,7 @@ func (in *Installed) Verify() error {
 	return in.notOwned(registriesInUse())
 }
 
-// behind implements sdk.Part for the routers and the ownership of registrations.
+// behind implements sdk.Part for the routers and for the control of registrations.
 func (in *Installed) behind(ch *sdk.Channel) []string {
 	blind := in.routers.behind(ch, in.compared)
 	if ch.Has(in.tracer.Client().Identity().Service) && in.Verify() != nil {
@@ -246,5 +301,24 @@ func (in *Installed) behind(ch *sdk.Channel) []string {
 	return blind
 }
 
-// Naming returns the decorated naming clients, in the order of the registries.
-func (in *Installed) Naming() []*registry.Naming { return in.naming }
+// Naming returns the SDK's naming clients, in the order of the registries.
+func (in *Installed) Naming() []*registry.Naming {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return slices.Clip(in.naming)
+}
+
+// registries returns the registries that the SDK controls.
+func (in *Installed) registries() []Registry {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return slices.Clip(in.controlled)
+}
+
+// ownWeight returns the provider's weight as dubbo-go writes it. It returns "" before the first
+// service is exported, and in a process without a colour, where dubbo-go's own record contains the
+// weight.
+func (in *Installed) ownWeight() string {
+	weight, _ := in.weight.Load().(string)
+	return weight
+}

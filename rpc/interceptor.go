@@ -6,19 +6,21 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 
-	"github.com/bluegreen-go/bluegreen/internal/route"
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
+	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// interceptor runs once per logical call, before routing: it has the context.
+// interceptor starts and ends the SDK's record of a call. It runs once per call, before routing,
+// and has the context of the request.
 type interceptor struct {
 	tracer *tracing.Tracer
 	calls  route.Starter
 }
 
-// Invoke implements dubbo-go's cluster.Interceptor. It does nothing for a request
-// without decisions while no channel is active, and nothing when it runs a second
-// time for one call: behind several registries or groups every cluster has it.
+// Invoke implements dubbo-go's cluster.Interceptor. It does nothing for a request without decisions
+// while no channel is active. With several registries or groups, each cluster runs the interceptor;
+// Invoke then does nothing after the first time.
 func (i *interceptor) Invoke(ctx context.Context, next base.Invoker, inv base.Invocation) result.Result {
 	if callOf(inv) != nil {
 		return next.Invoke(ctx, inv)
@@ -26,7 +28,7 @@ func (i *interceptor) Invoke(ctx context.Context, next base.Invoker, inv base.In
 	i.tracer.Wait(ctx)
 	ctx, trail := i.begin(ctx, inv)
 	if trail == nil {
-		return invoke(ctx, next, inv)
+		return workaround.Invoke(ctx, next, inv)
 	}
 	c := i.calls.Start(ctx, i.tracer, trail)
 	goesOn := false
@@ -37,16 +39,16 @@ func (i *interceptor) Invoke(ctx context.Context, next base.Invoker, inv base.In
 	}()
 	inv.SetAttribute(attribute, c)
 	hearReply(c, inv)
-	res := invoke(ctx, next, inv)
+	res := workaround.Invoke(ctx, next, inv)
 	if err := refusal(c); err != nil && res.Error() != nil {
 		res.SetError(err)
 	}
-	goesOn = follow(ctx, c, res)
+	goesOn = workaround.FollowStream(ctx, c, res)
 	return res
 }
 
-// begin finds the request's trail, or makes one: from the attachments that the
-// caller copied from elsewhere, else as a root.
+// begin returns the trail of the request from the context. If there is none, it creates one from
+// the attachments, which the caller may have copied, or else starts a new request.
 func (i *interceptor) begin(ctx context.Context, inv base.Invocation) (context.Context, *tracing.Trail) {
 	if trail := tracing.FromContext(ctx); trail != nil {
 		return ctx, trail

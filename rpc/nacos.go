@@ -18,37 +18,40 @@ import (
 
 	nacosconstant "github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
-	"github.com/bluegreen-go/bluegreen/internal/nacosprobe"
-	"github.com/bluegreen-go/bluegreen/internal/nacostls"
-	"github.com/bluegreen-go/bluegreen/internal/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Registry names a Nacos registry that dubbo-go uses. Address and Namespace must
-// be exactly what dubbo-go's configuration says, but for a scheme before the
-// address: they are how dubbo-go finds the connection that Install makes for it.
-// The rest decides how that connection is made; dubbo-go's own settings for it are
-// not looked at. It prints without its secrets.
+// Registry describes a Nacos registry that dubbo-go uses. Address and Namespace must be exactly the
+// values in dubbo-go's configuration; only the scheme before the address may differ. dubbo-go uses
+// them to find the connection that Install creates. The other fields configure this connection, and
+// dubbo-go's own settings for it have no effect.
+//
+// The printed form of a Registry contains no secrets.
 type Registry struct {
-	Address   string // host:port[/context path], several with commas; as in dubbo-go's configuration
+	Address   string // host:port[/context path], several separated by commas; as in dubbo-go's configuration
 	Namespace string // namespace id, "" for public
 
 	Username, Password   string
 	AccessKey, SecretKey string
 	Endpoint             string
 	Timeout              time.Duration // of a request; 0: 10 s
-	// TLS is checked when Install is called, as that of sdk/nacos is.
+	// TLS is checked when Install is called, like the TLS setting of sdk/nacos.
 	TLS    nacosconstant.TLSConfig
-	Scheme string // of the HTTP port, where a user logs in: http or https; "": https with TLS, else http
+	Scheme string // scheme of the HTTP port, which is used for the login: http or https; "": https with TLS, else http
 
 	CacheDir, LogDir string // "": below the user's cache directory
 }
 
-// poolPrefix is how dubbo-go names its registries' connections in the pool.
+// poolPrefix is the prefix of the names under which dubbo-go pools the connections of registries.
 const poolPrefix = constant.RegistryConfigPrefix + "-" + constant.NacosKey + "-"
 
-// own puts a decorated naming client where dubbo-go will look for its own.
+// own creates the SDK's naming client and stores it in the pool, where dubbo-go looks for its own
+// client.
 func (r Registry) own(in *Installed, opts []registry.Option) (*registry.Naming, error) {
 	address, err := r.address()
 	if err != nil {
@@ -58,6 +61,11 @@ func (r Registry) own(in *Installed, opts []registry.Option) (*registry.Naming, 
 	if err != nil {
 		return nil, err
 	}
+	// dubbo-go looks for its client in the pool under the name "dubbo.registries-nacos-", followed by
+	// the address and the namespace, and uses what it finds. If the name differs, dubbo-go creates a
+	// client of its own without an error, and registers this process as enabled; Installed.Verify
+	// detects that. User, password and timeout are not part of the name, so those of this client
+	// apply.
 	entry, err := gostnacos.NewNacosNamingClient(r.pooled(), true, servers, cfg)
 	if err != nil {
 		return nil, err
@@ -67,11 +75,14 @@ func (r Registry) own(in *Installed, opts []registry.Option) (*registry.Naming, 
 	probe := nacosprobe.New(nacosprobe.Target{Servers: servers, TLS: cfg.TLSCfg, Username: cfg.Username, Password: cfg.Password})
 	client.OnShutdown(sdk.StopClients, "registry "+r.Address, func(context.Context) error { probe.Close(); return nil })
 	owner := registry.Decorate(explained{entry.Client(), r.Address, probe}, client, append([]registry.Option{reader}, opts...)...)
-	entry.SetClient(patient{owner, client.Logger(), &in.routers.whose, in.refuseSimplified, &listening{log: client.Logger()}})
+	entry.SetClient(workaround.HideOutages(namingClient{
+		Naming: owner, classifier: &in.routers.classifier, check: in.refuseSimplified, weight: in.ownWeight,
+		listening: &workaround.Listening{Log: client.Logger()},
+	}, client.Logger()))
 	return owner, nil
 }
 
-// pooled is the name of the registry's connection in the pool.
+// pooled returns the name of the registry's connection in the pool.
 func (r Registry) pooled() string {
 	address, err := r.address()
 	if err != nil {
@@ -80,7 +91,7 @@ func (r Registry) pooled() string {
 	return poolPrefix + address + r.Namespace
 }
 
-// address is what dubbo-go makes of the address in its configuration.
+// address returns the address without the scheme, as dubbo-go uses it.
 func (r Registry) address() (string, error) {
 	if !strings.Contains(r.Address, "://") {
 		return r.Address, nil
@@ -95,7 +106,8 @@ func (r Registry) address() (string, error) {
 	return u.Host + u.Path, nil
 }
 
-// config translates as dubbo-go does, so that both mean the same server.
+// config returns the settings for nacos-sdk-go. It uses dubbo-go's own conversion, so that both
+// connect to the same server.
 func (r Registry) config(location string) ([]nacosconstant.ServerConfig, nacosconstant.ClientConfig, error) {
 	secure, err := nacostls.Setting{TLS: r.TLS, Scheme: r.Scheme, Login: r.Username != "", Endpoint: r.Endpoint != ""}.Settle()
 	if err != nil {
@@ -122,11 +134,17 @@ func (r Registry) config(location string) ([]nacosconstant.ServerConfig, nacosco
 		common.WithParamsValue(constant.NacosLogDirKey, dirOr(r.LogDir, "log")),
 		common.WithParamsValue(constant.NacosLogLevelKey, "warn"),
 	)
-	url.Location = location // NewURLWithOptions puts its own ip and port there
+	url.Location = location // NewURLWithOptions replaces it with its own ip and port
 	servers, cfg, err := dubbonacos.GetNacosConfig(url)
+	// TLS applies to this client only. dubbo-go's metadata report and configuration centre have
+	// connections of their own, for which only the environment variables of nacos-sdk-go can enable
+	// TLS.
 	cfg.TLSCfg = secure.TLS
 	for i := range servers {
 		servers[i].Scheme = secure.Scheme
+		if ip := servers[i].IpAddr; strings.Contains(ip, ":") && !strings.HasPrefix(ip, "[") {
+			servers[i].IpAddr = "[" + ip + "]" // dubbo-go removes the brackets, but nacos-sdk-go needs them
+		}
 	}
 	return servers, cfg, err
 }
@@ -142,14 +160,13 @@ func dirOr(dir, name string) string {
 	return filepath.Join(base, "bluegreen", name)
 }
 
-// String is the registry without its secrets.
+// String returns a text without the secrets.
 func (r Registry) String() string {
 	return fmt.Sprintf("{address %q namespace %q user %q access key %q tls %t}", r.Address, r.Namespace, r.Username, r.AccessKey, r.TLS.Enable)
 }
 
-// GoString is String.
+// GoString returns a text without the secrets.
 func (r Registry) GoString() string { return "rpc.Registry" + r.String() }
 
-// MarshalText writes the registry without its secrets, for logs; it cannot be read
-// back.
+// MarshalText returns the text of String, for logs. The text cannot be unmarshalled.
 func (r Registry) MarshalText() ([]byte, error) { return []byte(r.String()), nil }

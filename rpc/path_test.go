@@ -20,7 +20,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// instance is an invoker that answers at once.
+// instance is an invoker that responds at once.
 type instance struct {
 	url *common.URL
 	do  func(ctx context.Context, inv base.Invocation) result.Result
@@ -33,7 +33,7 @@ func (i *instance) Invoke(ctx context.Context, inv base.Invocation) result.Resul
 	return i.do(ctx, inv)
 }
 
-// path is the way of a call through the adapter, without dubbo-go around it.
+// path contains the adapter's parts in the order of a call, without dubbo-go around them.
 type path struct {
 	tracer      *tracing.Tracer
 	interceptor *interceptor
@@ -41,8 +41,8 @@ type path struct {
 	filter      *clientFilter
 	provider    *providerFilter
 	instances   []base.Invoker
-	cluster     *instance // what stands behind the interceptor: routing, balancing, filter
-	last        string    // attachment as it left
+	cluster     *instance // represents everything behind the interceptor: routing, balancing, filter
+	last        string    // the attachment that was sent
 }
 
 func newPath(t testing.TB, id sdk.Identity, channels ...*sdk.Channel) *path {
@@ -67,7 +67,7 @@ func newPathFrom(t testing.TB, id sdk.Identity, source sdk.Source) *path {
 	tracer := tracing.New(client)
 	p := &path{tracer: tracer, interceptor: &interceptor{tracer: tracer}, filter: &clientFilter{tracer: tracer}, provider: &providerFilter{tracer, new(atomic.Int64)}}
 	directory := common.NewURLWithOptions()
-	directory.SubURL = common.NewURLWithOptions() // one of a registry
+	directory.SubURL = common.NewURLWithOptions() // the URL of a registry's directory
 	made, err := newRouters(tracer).NewPriorityRouter(directory)
 	if err != nil {
 		t.Fatal(err)
@@ -112,10 +112,11 @@ func checkout(whenEmpty sdk.WhenEmpty) *sdk.Channel {
 	}
 }
 
-// bare is what a call costs without the adapter: the invocation and the same list.
+// bare makes a call without the adapter, as a baseline for its cost. It uses the same invocation
+// and list.
 func (p *path) bare(ctx context.Context) result.Result {
 	inv := newInvocation()
-	inv.SetAttribute("x", p) // the router chain of dubbo-go sets one for every call
+	inv.SetAttribute("x", p) // dubbo-go's router chain sets one for every call
 	return p.instances[0].Invoke(ctx, inv)
 }
 
@@ -139,7 +140,7 @@ func TestAllocationsOfACall(t *testing.T) {
 				trail.Open(p.tracer.Client().Activity())
 				defer trail.Close()
 			}
-			p.call(ctx) // counters of a series are made at first use
+			p.call(ctx) // creates the counters, which are allocated at the first use
 			bare := testing.AllocsPerRun(200, func() { p.bare(ctx) })
 			with := testing.AllocsPerRun(200, func() {
 				inv := newInvocation()
@@ -234,29 +235,6 @@ func TestCallAfterTheRequestIsCounted(t *testing.T) {
 	}
 }
 
-func TestWeightChangeKeepsTheConnection(t *testing.T) {
-	equal := equalButWeight(func(l, r *common.URL, exclude ...string) bool { return common.IsEquals(l, r, exclude...) })
-	url := func(weight, color string) *common.URL {
-		return common.NewURLWithOptions(common.WithIp("127.0.0.1"), common.WithPort("1"),
-			common.WithParamsValue(constant.WeightKey, weight), common.WithParamsValue(registry.KeyColor, color))
-	}
-	cached := url("100", "blue")
-	if !equal(url("33", "blue"), cached) || cached.GetParam(constant.WeightKey, "") != "33" {
-		t.Errorf("a new weight made another instance, or was not taken over: %s", cached)
-	}
-	if equal(url("33", "green"), cached) {
-		t.Error("another colour is the same instance")
-	}
-}
-
-func TestMethodWeightsAreDropped(t *testing.T) {
-	url := common.NewURLWithOptions(common.WithParamsValue("methods.Place.weight", "0"), common.WithParamsValue("methods.Place.retries", "2"))
-	dropMethodWeights(url)
-	if url.GetParam("methods.Place.weight", "gone") != "gone" || url.GetParam("methods.Place.retries", "") != "2" {
-		t.Errorf("left %s", url)
-	}
-}
-
 func TestFilterList(t *testing.T) {
 	for list, want := range map[string]string{
 		"":               "bluegreenClient",
@@ -271,7 +249,7 @@ func TestFilterList(t *testing.T) {
 	}
 }
 
-// marking is a filter that leaves its mark on the way there and on the way back.
+// marking is a filter that marks requests and responses.
 type marking struct{}
 
 func (marking) Invoke(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {

@@ -10,25 +10,25 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/balance"
+	"github.com/bluegreen-go/bluegreen/internal/routing/balance"
 )
 
-// peer is what the adapter keeps of an instance. It is an attribute of the
-// instance's URL, and lives as long as that.
+// peer holds the adapter's data about an instance. It is an attribute of the instance's URL, and
+// lives as long as the URL.
 type peer struct {
 	load  balance.Load
 	brief atomic.Pointer[common.URL]
-	next  atomic.Pointer[briefInvoker] // the last one made for each of the two ways
+	next  atomic.Pointer[briefInvoker] // the most recent invokers: next for requests, back for responses
 	back  atomic.Pointer[briefInvoker]
 }
 
-// peerAttribute names the attribute.
+// peerAttribute is the name of the attribute.
 const peerAttribute = "bluegreen.peer"
 
-var peerMu sync.Mutex // held while a peer is made
+var peerMu sync.Mutex // held while a peer is created
 
-// peerOf returns what is kept of the instance with a URL; nil for one that dubbo-go
-// has given up: all of these have one URL.
+// peerOf returns the data of the instance with the URL. It returns nil for an instance that
+// dubbo-go has destroyed: all destroyed instances share one URL.
 func peerOf(url *common.URL) *peer {
 	if url == nil || url.Ip == "" && url.Location == "" {
 		return nil
@@ -48,7 +48,7 @@ func peerOf(url *common.URL) *peer {
 	return p
 }
 
-// shorten returns the brief URL, always the same one.
+// shorten returns the brief URL. It returns the same pointer in every call.
 func (p *peer) shorten(url *common.URL) *common.URL {
 	if p.brief.Load() == nil {
 		p.brief.CompareAndSwap(nil, briefly(url))
@@ -56,10 +56,10 @@ func (p *peer) shorten(url *common.URL) *common.URL {
 	return p.brief.Load()
 }
 
-// briefly returns a URL that stands for another: it names the same instance of the
-// same service, and is rendered in a moment. dubbo-go's filter for graceful shutdown
-// renders the URL in every call, with all its parameters sorted and escaped, to see
-// whether the instance is about to stop: an eighth of what a call costs its caller.
+// briefly returns a short URL that identifies the same instance of the same service. dubbo-go's
+// filter for graceful shutdown renders the URL in every call, to check whether the instance is
+// about to stop. With all parameters sorted and escaped, this takes an eighth of the caller's time
+// for a call.
 func briefly(url *common.URL) *common.URL {
 	all := sha256.Sum256([]byte(url.String()))
 	b := url.CloneWithParams([]string{constant.GroupKey, constant.VersionKey, constant.MeshClusterIDKey})
@@ -69,7 +69,7 @@ func briefly(url *common.URL) *common.URL {
 	return b
 }
 
-// briefInvoker is an invoker under its brief URL.
+// briefInvoker is an invoker that returns the brief URL.
 type briefInvoker struct {
 	base.Invoker
 	url *common.URL
@@ -78,15 +78,15 @@ type briefInvoker struct {
 // GetURL returns the brief URL.
 func (b *briefInvoker) GetURL() *common.URL { return b.url }
 
-// SetAvailable implements dubbo-go's AvailabilitySetter, if the invoker does.
+// SetAvailable implements dubbo-go's AvailabilitySetter if the wrapped invoker does.
 func (b *briefInvoker) SetAvailable(available bool) {
 	if s, ok := b.Invoker.(base.AvailabilitySetter); ok {
 		s.SetAvailable(available)
 	}
 }
 
-// under returns the invoker under the peer's brief URL. It keeps the last one in
-// last: the invoker of an instance hardly ever changes.
+// under returns the invoker with the peer's brief URL. It caches the result in last, because the
+// invoker of an instance hardly ever changes.
 func (p *peer) under(last *atomic.Pointer[briefInvoker], invoker base.Invoker) base.Invoker {
 	b := last.Load()
 	if b == nil || b.Invoker != invoker {

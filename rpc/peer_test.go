@@ -31,7 +31,7 @@ func TestBriefURLNamesTheSameInstance(t *testing.T) {
 	}
 }
 
-// dubbo-go's filter remembers which instance is about to stop by its URL.
+// dubbo-go's filter uses the URL to remember which instance is about to stop.
 func TestShutdownFilterKnowsTheInstanceAgain(t *testing.T) {
 	next, known := extension.GetFilter(constant.GracefulShutdownConsumerFilterKey)
 	if !known {

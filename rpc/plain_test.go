@@ -3,16 +3,17 @@ package rpc_test
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
-// A service of the channel calls a provider without the SDK, which is of another
-// application: nothing of it counts as the caller's own service.
+// A service of the channel calls a provider of another application, which does not have the SDK.
+// This provider does not count as an instance of the caller's own service.
 func TestPlainProviderBehindTheChannel(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+			w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 			w.mode = mode
 			cfg := w.config("legacy", "")
 			cfg.Plain = true

@@ -7,13 +7,15 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/regsuite"
+	"github.com/bluegreen-go/bluegreen/internal/test/regsuite"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
 func TestRegistration(t *testing.T) {
+	t.Parallel()
 	dev := devstack.RunT(t)
 	regsuite.Run(t, regsuite.Target{
-		Addr: dev.Addr(), Server: dev.ServerConfig(), Restarts: 6,
+		Addr: dev.Addr(), Server: dev.ServerConfig(), Restarts: soak.Pick(2, 6),
 		Listed: func(_ *testing.T, service string) []model.Instance { return dev.Instances("DEFAULT_GROUP", service) },
 		Cut: func(t *testing.T) {
 			if err := dev.Restart(time.Second); err != nil {

@@ -13,7 +13,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/registry/protocol"
 )
 
-// use is a Nacos registry as dubbo-go uses it.
+// use describes a Nacos registry that dubbo-go uses.
 type use struct {
 	id         string // in dubbo-go's configuration
 	address    string
@@ -22,7 +22,7 @@ type use struct {
 	simplified bool
 }
 
-// String names a registry so that it can be found in a configuration.
+// String returns a text that identifies the registry in a configuration.
 func (u use) String() string {
 	text := fmt.Sprintf("%q", u.address)
 	if u.namespace != "" {
@@ -37,7 +37,7 @@ func (u use) String() string {
 	return text
 }
 
-// registriesInUse returns the Nacos registries that dubbo-go has made so far.
+// registriesInUse returns the Nacos registries that dubbo-go has created so far.
 func registriesInUse() []use {
 	known, ok := protocol.GetProtocol().(interface {
 		GetRegistries() []dubboregistry.Registry
@@ -64,7 +64,7 @@ func registriesInUse() []use {
 	return uses
 }
 
-// configured returns the Nacos registries of a reference's configuration.
+// configured returns the Nacos registries in the configuration of a reference.
 func configured(url *common.URL) (uses []use) {
 	attribute, _ := url.GetAttribute(constant.RegistriesConfigKey)
 	registries, _ := attribute.(map[string]*global.RegistryConfig)
@@ -82,14 +82,13 @@ func configured(url *common.URL) (uses []use) {
 	return uses
 }
 
-// refuseSimplified returns [ErrSimplified] if dubbo-go keeps only its own
-// parameters in what it registers. It logs it as well, once: dubbo-go does not
-// say why it could not register.
+// refuseSimplified returns [ErrSimplified] if dubbo-go registers only its own parameters. It also
+// logs the error, once, because dubbo-go does not log the reason for a failed registration.
 func (in *Installed) refuseSimplified() error {
 	for _, u := range registriesInUse() {
 		if u.simplified {
 			err := fmt.Errorf("%w: %s", ErrSimplified, u)
-			if in.routers.whose.first("simplified", u.pooled) {
+			if in.routers.classifier.isNewWarning("simplified", u.pooled) {
 				in.tracer.Client().Logger().Error("bluegreen: refusing to register", "error", err)
 			}
 			return err
@@ -98,14 +97,14 @@ func (in *Installed) refuseSimplified() error {
 	return nil
 }
 
-// owns reports whether Install has made the connection of a registry.
+// owns reports whether the SDK has created the connection of a registry.
 func (in *Installed) owns(u use) bool {
-	return slices.ContainsFunc(in.told, func(r Registry) bool { return r.pooled() == u.pooled })
+	return slices.ContainsFunc(in.registries(), func(r Registry) bool { return r.pooled() == u.pooled })
 }
 
-// notOwned is [ErrNotOwned] with what dubbo-go uses and what Install was told.
+// notOwned returns [ErrNotOwned] with the registries that dubbo-go uses and those given to Install.
 func (in *Installed) notOwned(uses []use) error {
-	var used, told []string
+	var used, given []string
 	for _, u := range uses {
 		if !in.owns(u) {
 			used = append(used, u.String())
@@ -114,24 +113,24 @@ func (in *Installed) notOwned(uses []use) error {
 	if len(used) == 0 {
 		return ErrNotOwned
 	}
-	for _, r := range in.told {
-		told = append(told, use{address: r.Address, namespace: r.Namespace, pooled: r.pooled()}.String())
+	for _, r := range in.registries() {
+		given = append(given, use{address: r.Address, namespace: r.Namespace, pooled: r.pooled()}.String())
 	}
-	return fmt.Errorf("%w: dubbo-go uses %s; Install was told %s", ErrNotOwned, strings.Join(used, ", "), strings.Join(told, ", "))
+	return fmt.Errorf("%w: dubbo-go uses %s, but Install got %s", ErrNotOwned, strings.Join(used, ", "), strings.Join(given, ", "))
 }
 
-// checkReference warns, once each, of what a reference's configuration makes
-// impossible. It fails no reference.
+// checkReference logs an error for a registry without the SDK, and a warning for the setting
+// provided-by, once each. It does not reject the reference.
 func (in *Installed) checkReference(url *common.URL) {
 	log, iface := in.tracer.Client().Logger(), url.GetParam(constant.InterfaceKey, "")
 	registries, _ := url.GetAttribute(constant.RegistriesConfigKey)
 	configs, _ := registries.(map[string]*global.RegistryConfig)
 	for _, u := range configured(url) {
-		if !in.owns(u) && in.routers.whose.first("not owned", u.pooled) {
+		if !in.found && !in.owns(u) && in.routers.classifier.isNewWarning("not owned", u.pooled) {
 			log.Error("bluegreen: " + in.notOwned([]use{u}).Error())
 		}
 		by := configs[u.id].RegistryType
-		if names := url.GetParam(constant.ProvidedBy, ""); names != "" && by != constant.RegistryTypeInterface && in.routers.whose.first("provided-by", iface) {
+		if names := url.GetParam(constant.ProvidedBy, ""); names != "" && by != constant.RegistryTypeInterface && in.routers.classifier.isNewWarning("provided-by", iface) {
 			log.Warn("bluegreen: dubbo-go v3.3.2 never subscribes to applications named by provided-by; leave it out",
 				"interface", iface, "provided-by", names, "registry", u.id)
 		}

@@ -4,30 +4,38 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A caller with two registries keeps colour and share, whichever of them has
-// which colour: a registry without the colour is passed over.
+// A caller with two registries keeps colour and share, whichever registry has which colour: it
+// skips a registry without the decided colour.
 func TestSeveralRegistries(t *testing.T) {
+	t.Parallel()
 	const first, second = 1, 2 // bits
+	requests := soak.Pick(60, 200)
 	for _, c := range []struct {
 		name        string
 		mode        string
-		blue, green int // where they register
+		blue, green int // the registries where they register
 		prefer      bool
+		sampled     bool // runs also in the short form of the test
 	}{
-		{"both in both", dubbotest.Interface, first | second, first | second, false},
-		{"a colour in each", dubbotest.Interface, first, second, false},
-		{"a colour in each, by application", dubbotest.Application, first, second, false},
-		{"one lacks a colour", dubbotest.Interface, first, first | second, false},
-		{"the preferred one lacks a colour", dubbotest.Interface, second, first | second, true},
-		{"the preferred one has both", dubbotest.Interface, first | second, first, true},
+		{"both in both", dubbotest.Interface, first | second, first | second, false, false},
+		{"a colour in each", dubbotest.Interface, first, second, false, true},
+		{"a colour in each, by application", dubbotest.Application, first, second, false, true},
+		{"one lacks a colour", dubbotest.Interface, first, first | second, false, false},
+		{"the preferred one lacks a colour", dubbotest.Interface, second, first | second, true, true},
+		{"the preferred one has both", dubbotest.Interface, first | second, first, true, false},
 	} {
+		if !c.sampled && !soak.On() {
+			continue
+		}
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, active("checkout", 1, 1, 3, "order", "payment"))
+			w := newTestRegistry(t, active("checkout", 1, 1, 3, "order", "payment"))
 			w.mode = c.mode
 			other := devstack.RunT(t)
 			start := func(app, color string, where int, consume ...string) *dubbotest.Node {
@@ -41,7 +49,7 @@ func TestSeveralRegistries(t *testing.T) {
 				if c.prefer {
 					cfg.Special.Preferred = w.dev.Addr()
 				}
-				return dubbotest.Start(t, cfg)
+				return w.launch(cfg)
 			}
 			start("payment", "blue", second)
 			start("payment", "green", first)
@@ -49,12 +57,12 @@ func TestSeveralRegistries(t *testing.T) {
 			start("order", "green", c.green, "x.payment")
 			gateway := start("gateway", "", first|second, "x.order", "x.payment")
 			w.converged(1, gateway)
-			eventually(t, "the order sees the payment of its colour", func() bool {
+			eventually.True(t, "the order sees the payment of its colour", func() bool {
 				return colors(gateway.Call("x.order", "x.payment", 40, 4)).Green > 0 && len(gateway.Call("x.payment", "", 1, 1).Errors) == 0
 			})
-			got := gateway.Call("x.order", "x.payment;x.payment", 200, 4)
+			got := gateway.Call("x.order", "x.payment;x.payment", requests, 4)
 			wantShare(t, colors(got), 0.25)
-			wantShare(t, colors(gateway.Call("x.payment", "", 200, 4)), 0.25)
+			wantShare(t, colors(gateway.Call("x.payment", "", requests, 4)), 0.25)
 			one := gateway.CallAsOne("x.order", "", 20, 2)
 			if len(one.Replies) != 1 || len(one.Errors) > 0 {
 				t.Errorf("one request's calls went to %v (errors %v), want one colour", one.Replies, one.Errors)
@@ -64,8 +72,8 @@ func TestSeveralRegistries(t *testing.T) {
 			}
 			wantInFlight(t, gateway, 0)
 
-			blue.Stop() // its colour is given up where no registry has it
-			eventually(t, "green serves all", func() bool {
+			blue.Stop() // calls change their colour only if no registry has it
+			eventually.True(t, "green serves all", func() bool {
 				r := gateway.Call("x.order", "", 40, 4)
 				return len(r.Errors) == 0 && colors(r).Blue == 0
 			})
@@ -76,11 +84,11 @@ func TestSeveralRegistries(t *testing.T) {
 	}
 }
 
-// A lane's order stands in another registry than everybody's. Its requests find it, and
-// nobody else does.
+// The order of a lane is in another registry than the baseline's. Only requests of the lane reach
+// it.
 func TestLaneInAnotherRegistry(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	w := newTestRegistry(t)
 	put(t, w.dev, sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 9, settings: {jitterMax: 0s}, lanes: {f-1: {services: [order]}}}`)
 	other := devstack.RunT(t)
 	start := func(app, lane, registry string, more ...string) *dubbotest.Node {
@@ -89,13 +97,13 @@ func TestLaneInAnotherRegistry(t *testing.T) {
 		if app == "gateway" {
 			cfg.Consume = []string{"x.order"}
 		}
-		return dubbotest.Start(t, cfg)
+		return w.launch(cfg)
 	}
 	start("order", "", w.dev.Addr())
 	start("order", "f-1", other.Addr())
 	for lane, want := range map[string]string{"": "order/neutral", "f-1": "order/f-1"} {
 		gateway := start("gateway", lane, w.dev.Addr(), other.Addr())
-		eventually(t, "both registries are known", func() bool {
+		eventually.True(t, "both registries are known", func() bool {
 			r := gateway.Call("x.order", "", 20, 2)
 			return len(r.Errors) == 0 && callees(r)[want] == 20
 		})

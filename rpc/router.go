@@ -3,34 +3,33 @@ package rpc
 import (
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
 	"dubbo.apache.org/dubbo-go/v3/cluster/router"
 	"dubbo.apache.org/dubbo-go/v3/common"
-	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/route"
-	"github.com/bluegreen-go/bluegreen/internal/view"
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
+	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// routers makes a router per directory and knows them, so that they can be asked
-// what they see, and so that a router above others finds those below it.
+// routers creates one router per directory. It keeps them to report which instances the process
+// sees, and to connect a router that chooses among registries with the routers of these registries.
 type routers struct {
-	tracer *tracing.Tracer
-	whose  whose
-	mu     sync.Mutex
-	list   []*colorRouter               // of the directories of registries
-	byURL  map[*common.URL]*colorRouter // the same, by the registry's URL for one reference
-	made   map[*common.URL]*colorRouter // of directories of fixed lists, until the one above has them
+	tracer     *tracing.Tracer
+	classifier classifier
+	mu         sync.Mutex
+	list       []*colorRouter               // those of registry directories
+	byURL      map[*common.URL]*colorRouter // the same routers, by the registry's URL for one reference
+	made       map[*common.URL]*colorRouter // those of directories with a fixed list, until adopt connects them
 
-	chains   map[*common.URL]map[string]router.PriorityRouter // all routers by name, of directories of registries; nil: joined
+	chains   map[*common.URL]map[string]router.PriorityRouter // all routers by name, for registry directories; nil: the cluster exists already
 	tags     tagRules
 	balancer balancer
-	looking  atomic.Bool // parts are asked again soon
+	looking  atomic.Bool // a recheck of the parts is scheduled
 }
 
 func newRouters(tracer *tracing.Tracer) *routers {
@@ -38,14 +37,14 @@ func newRouters(tracer *tracing.Tracer) *routers {
 		chains: map[*common.URL]map[string]router.PriorityRouter{}}
 }
 
-// NewPriorityRouter implements dubbo-go's router.PriorityRouterFactory. A
-// directory of a registry comes first with its URL; routers that are made with it
-// later belong to a list of registries or, for a second time, to a group.
+// NewPriorityRouter implements dubbo-go's router.PriorityRouterFactory. The first call with a
+// registry's URL is for the directory of this registry. Later routers belong to a list of
+// registries, or, if the URL is the same again, to a group.
 func (f *routers) NewPriorityRouter(url *common.URL) (router.PriorityRouter, error) {
 	log := f.tracer.Client().Logger()
-	r := &colorRouter{url: url, owner: f, classify: f.whose.classifier(url, log)}
+	r := &colorRouter{url: url, owner: f, classify: f.classifier.forDirectory(url, log)}
 	if r.direct = isDirect(url); r.direct {
-		if iface := url.Service(); f.whose.first("direct", iface) {
+		if iface := url.Service(); f.classifier.isNewWarning("direct", iface) {
 			log.Warn("bluegreen: called at a fixed address, past the registry: its calls keep to no colour", "interface", iface)
 		}
 		return r, nil
@@ -65,11 +64,12 @@ func (f *routers) NewPriorityRouter(url *common.URL) (router.PriorityRouter, err
 	return r, nil
 }
 
-// adopt returns the router of the cluster that has the URL, or nil. A cluster in
-// front of a registry has the registry's URL, one in front of a group that of the
-// group's first instance; the list of a group never changes, a new one is made.
-// The group's router at work is another one, made after it with the registry's
-// URL; it classifies as that of the registry does.
+// adopt returns the router of the cluster that has the URL, or nil.
+//
+// A cluster in front of a registry has the registry's URL. A cluster in front of a group has the
+// URL of the group's first instance. The list of a group never changes; dubbo-go creates a new
+// group instead. The router that the group really uses is another one, created later with the
+// registry's URL. It classifies instances like the router of the registry.
 func (f *routers) adopt(url *common.URL, classify func(base.Invoker) view.Class) *colorRouter {
 	if url == nil {
 		return nil
@@ -89,32 +89,32 @@ func (f *routers) adopt(url *common.URL, classify func(base.Invoker) view.Class)
 	return r
 }
 
-// colorRouter picks the instances of the decided colour from the list of one
-// directory: one interface at one registry, a group of it, or several registries.
+// colorRouter selects the instances of the decided colour from the list of one directory. The
+// directory stands for one interface at one registry, for a group of it, or for several registries.
 type colorRouter struct {
 	url      *common.URL
 	owner    *routers
 	classify func(base.Invoker) view.Class
 	list     route.List[base.Invoker]
-	clusters atomic.Pointer[clusters]    // nil: the list is of instances
+	clusters atomic.Pointer[clusters]    // nil: the list contains instances
 	fixed    bool                        // the directory's list never changes
-	direct   bool                        // the list is of addresses that the program gave, not of a registry
-	above    atomic.Pointer[colorRouter] // chooses among registries, this one's among them; nil: nobody does
+	direct   bool                        // the program configured the addresses, not a registry
+	above    atomic.Pointer[colorRouter] // router that chooses among this and other registries; nil: none
 
-	consumer atomic.Pointer[common.URL]  // what dubbo-go routes with; nil before the first call
-	tagged   atomic.Pointer[atomic.Bool] // whether there is a rule about tags
-	settling sync.Mutex                  // held while uniform is found out
-	uniform  atomic.Pointer[uniform]     // nil: the list is not
+	consumer atomic.Pointer[common.URL]  // the URL that dubbo-go routes with; nil before the first call
+	tagged   atomic.Pointer[atomic.Bool] // whether a tag rule exists
+	settling sync.Mutex                  // held while settle determines uniform
+	uniform  atomic.Pointer[uniform]     // nil: the list is not uniform
 }
 
-// Priority puts the router behind all others, so that what they rule out does
-// not count as live.
+// Priority puts the router behind all others. Instances that other routers exclude then do not
+// count as live.
 func (r *colorRouter) Priority() int64 { return math.MaxInt32 }
 
 // URL returns the consumer's URL.
 func (r *colorRouter) URL() *common.URL { return r.url }
 
-// Notify takes a new list of instances, or of clusters.
+// Notify replaces the list of instances or clusters.
 func (r *colorRouter) Notify(invokers []base.Invoker) {
 	invokers = slices.Clone(invokers)
 	cs := r.owner.clustersIn(invokers, r.classify)
@@ -123,10 +123,10 @@ func (r *colorRouter) Notify(invokers []base.Invoker) {
 		cs.belong(r)
 		r.refresh()
 	} else {
-		hearClosing(invokers)
+		workaround.ReceiveClosing(invokers)
 		before := r.list.View()
 		r.list.Set(invokers, r.classify)
-		if !r.fixed { // a fixed list is never replaced, and so would never be forgotten
+		if !r.fixed { // a fixed list is never replaced, so the balancer would never forget it
 			r.owner.balancer.renew(before, r.list.View())
 		}
 	}
@@ -138,7 +138,7 @@ func (r *colorRouter) Notify(invokers []base.Invoker) {
 	r.owner.tracer.Client().Recheck()
 }
 
-// refresh takes note of what has changed below.
+// refresh rebuilds the list after a change in one of the clusters below.
 func (r *colorRouter) refresh() {
 	if cs := r.clusters.Load(); cs != nil {
 		m := cs.current(cs.invokers)
@@ -146,7 +146,7 @@ func (r *colorRouter) refresh() {
 	}
 }
 
-// view returns the instances that the router knows of, also behind clusters.
+// view returns the instances that the router knows, including those behind clusters.
 func (r *colorRouter) view() *view.View[base.Invoker] {
 	if cs := r.clusters.Load(); cs != nil {
 		return cs.current(cs.invokers).view
@@ -171,39 +171,9 @@ func (r *colorRouter) Route(invokers []base.Invoker, consumer *common.URL, inv b
 	defer write(r.owner.tracer, c.Trail(), inv)
 	left := route.Pick(c, r.list.Among(invokers, r.classify)).Instances
 	if len(left) == 0 && r.fixed {
-		// A group of which the router above saw more a moment ago. dubbo-go panics
-		// where it is to say that a group's list is empty.
+		// The router above saw more instances in this group a moment ago. dubbo-go panics when it
+		// reports that the list of a group is empty.
 		return invokers
 	}
 	return left
-}
-
-// equalButWeight makes dubbo-go keep the connection of an instance of which only
-// the weight has changed: the new weight is copied to the URL in use.
-func equalButWeight(before common.CompareURLEqualFunc) common.CompareURLEqualFunc {
-	return func(fresh, cached *common.URL, exclude ...string) bool {
-		if before(fresh, cached, exclude...) {
-			return true
-		}
-		if !before(fresh, cached, append([]string{constant.WeightKey}, exclude...)...) {
-			return false
-		}
-		cached.SetParam(constant.WeightKey, fresh.GetParam(constant.WeightKey, ""))
-		return true
-	}
-}
-
-// dropMethodWeights removes the weights per method that dubbo-go writes for every
-// configured method and that win over the instance's.
-func dropMethodWeights(url *common.URL) {
-	var drop []string
-	url.RangeParams(func(key, _ string) bool {
-		if strings.HasPrefix(key, "methods.") && strings.HasSuffix(key, "."+constant.WeightKey) {
-			drop = append(drop, key)
-		}
-		return true
-	})
-	for _, key := range drop {
-		url.DelParam(key)
-	}
 }

@@ -5,14 +5,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/rpc"
 )
 
-// A process that cannot know who it is does not start.
+// A process with an invalid identity does not start.
 func TestWrongIdentityDoesNotStart(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	w := newTestRegistry(t)
 	for _, c := range []struct {
 		name string
 		edit func(cfg *dubbotest.Config)
@@ -42,29 +43,29 @@ func TestWrongIdentityDoesNotStart(t *testing.T) {
 
 func TestSecondInstall(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	w := newTestRegistry(t)
 	n := w.start("order", "blue")
 	if got, want := n.InstallAgain(), rpc.ErrInstalled.Error(); got != want {
 		t.Errorf("error %q, want %q", got, want)
 	}
-	eventually(t, "Verify finds the registration", func() bool { return n.Verify() == "" })
+	eventually.True(t, "Verify finds the registration", func() bool { return n.Verify() == "" })
 }
 
-// dubbo-go knows the registry by another address than Install: its registrations
-// go past the SDK, which says so.
+// dubbo-go uses another address for the registry than Install. Its registrations do not pass
+// through the SDK, which reports this.
 func TestAddressThatDubboDoesNotUse(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
 	cfg := w.config("order", "blue")
 	cfg.Installed = strings.Replace(cfg.Registry, "127.0.0.1", "localhost", 1)
 	n := dubbotest.Start(t, cfg)
-	eventually(t, "Verify says which registry is meant", func() bool {
+	eventually.True(t, "Verify says which registry is meant", func() bool {
 		got := n.Verify()
 		return strings.Contains(got, rpc.ErrNotOwned.Error()) &&
-			strings.Contains(got, "dubbo-go uses "+strconv.Quote(cfg.Registry)) && strings.Contains(got, "Install was told "+strconv.Quote(cfg.Installed))
+			strings.Contains(got, "dubbo-go uses "+strconv.Quote(cfg.Registry)) && strings.Contains(got, "Install got "+strconv.Quote(cfg.Installed))
 	})
-	eventually(t, "the log says so", func() bool { return strings.Contains(n.Log(), rpc.ErrNotOwned.Error()) })
-	eventually(t, "the report says so", func() bool {
+	eventually.True(t, "the log says so", func() bool { return strings.Contains(n.Log(), rpc.ErrNotOwned.Error()) })
+	eventually.True(t, "the report says so", func() bool {
 		return strings.Contains(strings.Join(n.State().Channels[0].Blind, " "), "registry: not owned")
 	})
 }

@@ -19,15 +19,15 @@ import (
 	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
 )
 
-// shortcut lists the instances for a call without dubbo-go's router chain, where
-// that would come to the same. In every call the chain copies the list, compares the
-// service of each instance, and asks each for its tag. What it finds out so is the
-// same until the list changes, as long as nobody uses tags; only the routers with
-// rules of their own have to be asked, and those without a rule answer at once.
+// shortcut lists the instances for a call without dubbo-go's router chain where the result is the
+// same. For every call, the chain copies the list, compares the service of each instance and reads
+// the tag of each instance. Without tags, the result of this work stays the same until the list
+// changes. Only the routers with their own rules must still run, and those without a rule return at
+// once.
 type shortcut struct {
 	clusterdirectory.Directory
 	own   *colorRouter
-	other []router.PriorityRouter // of the chain, in its order, but own and that for tags
+	other []router.PriorityRouter // the other routers of the chain in its order, without the tag router
 }
 
 // List implements dubbo-go's directory.
@@ -46,23 +46,23 @@ func (s *shortcut) List(inv base.Invocation) []base.Invoker {
 	return s.own.Route(list, u.consumer, inv)
 }
 
-// uniform is a list of instances of which dubbo-go's chain would pass every one on
-// to the routers with rules.
+// uniform is a list of instances that dubbo-go's chain would pass to the routers with rules
+// unchanged.
 type uniform struct {
 	instances []base.Invoker
 	consumer  *common.URL
-	tagged    *atomic.Bool // there is a rule about tags
+	tagged    *atomic.Bool // a tag rule exists
 }
 
-// meet takes note of what dubbo-go routes with.
+// meet stores the consumer URL that dubbo-go routes with.
 func (r *colorRouter) meet(consumer *common.URL) {
 	if consumer != nil && r.consumer.Load() == nil && r.consumer.CompareAndSwap(nil, consumer) {
 		r.settle()
 	}
 }
 
-// settle looks whether the router's list is uniform: not if instances of other
-// services, groups or versions are among it, or some with a tag.
+// settle determines whether the router's list is uniform. It is not uniform if it contains
+// instances of other services, groups or versions, or instances with a tag.
 func (r *colorRouter) settle() {
 	r.settling.Lock()
 	defer r.settling.Unlock()
@@ -80,14 +80,14 @@ func (r *colorRouter) settle() {
 	r.uniform.Store(&uniform{list, consumer, r.tagged.Load()})
 }
 
-// tagRules knows for which applications there have been rules about tags. The zero
-// tagRules is ready; its methods may be called concurrently.
+// tagRules stores which applications have had tag rules. The zero tagRules is ready to use; its
+// methods may be called concurrently.
 type tagRules struct {
 	mu  sync.Mutex
 	any map[string]*atomic.Bool
 }
 
-// ruledFor is ruled for the application by which dubbo-go looks for a rule.
+// ruledFor returns the result of ruled for the application whose rule dubbo-go applies to the list.
 func (t *tagRules) ruledFor(list []base.Invoker) *atomic.Bool {
 	if len(list) == 0 || list[0].GetURL() == nil {
 		return &atomic.Bool{}
@@ -95,8 +95,8 @@ func (t *tagRules) ruledFor(list []base.Invoker) *atomic.Bool {
 	return t.ruled(list[0].GetURL().GetParam(constant.ApplicationKey, ""))
 }
 
-// ruled returns what tells whether an application has had a rule since this process
-// began to listen.
+// ruled returns a flag that is true if the application has had a tag rule since this process
+// started to listen for rules.
 func (t *tagRules) ruled(application string) *atomic.Bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -106,7 +106,7 @@ func (t *tagRules) ruled(application string) *atomic.Bool {
 	is := &atomic.Bool{}
 	center := dubboconfig.GetEnvInstance().GetDynamicConfiguration()
 	if center == nil {
-		return is // and may be there later
+		return is // the configuration center may exist later
 	}
 	if t.any == nil {
 		t.any = map[string]*atomic.Bool{}
@@ -120,13 +120,13 @@ func (t *tagRules) ruled(application string) *atomic.Bool {
 	return is
 }
 
-// tagListener notes that there is a rule.
+// tagListener sets the flag when a rule changes.
 type tagListener struct{ ruled *atomic.Bool }
 
 // Process implements dubbo-go's config_center.ConfigurationListener.
 func (l *tagListener) Process(*config_center.ConfigChangeEvent) { l.ruled.Store(true) }
 
-// shortCluster is one of dubbo-go's clusters over shortcuts.
+// shortCluster is one of dubbo-go's clusters, with a shortcut as its directory.
 type shortCluster struct {
 	cluster.Cluster
 	routers *routers
@@ -142,7 +142,7 @@ func (c *shortCluster) Join(d clusterdirectory.Directory) base.Invoker {
 	return c.Cluster.Join(d)
 }
 
-// noted is a factory of routers that tells of each.
+// noted is a router factory that passes each new router to note.
 type noted struct {
 	router.PriorityRouterFactory
 	name    string
@@ -153,7 +153,7 @@ type noted struct {
 func (n *noted) NewPriorityRouter(url *common.URL) (router.PriorityRouter, error) {
 	r, err := n.PriorityRouterFactory.NewPriorityRouter(url)
 	if err != nil {
-		r = nil // dubbo-go goes on without
+		r = nil // dubbo-go continues without this router
 	}
 	if url.SubURL != nil {
 		n.routers.note(url, n.name, r)
@@ -161,8 +161,8 @@ func (n *noted) NewPriorityRouter(url *common.URL) (router.PriorityRouter, error
 	return r, err
 }
 
-// note keeps what dubbo-go has made for a directory, nil for no router, until that is
-// joined. Of each name the first counts: later ones are those of groups.
+// note stores a router that dubbo-go has created for a directory, or nil if it created none, until
+// Join uses it. Only the first router of each name counts: later ones belong to groups.
 func (f *routers) note(url *common.URL, name string, r router.PriorityRouter) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -177,8 +177,8 @@ func (f *routers) note(url *common.URL, name string, r router.PriorityRouter) {
 	}
 }
 
-// chainOf returns the routers of a registry's directory, once; false if not all of
-// them are known, or one has to see what dubbo-go's chain does.
+// chainOf returns the routers of a registry's directory, only once for each directory. ok is false
+// if a router is unknown, or if one of them needs the results of dubbo-go's chain.
 func (f *routers) chainOf(url *common.URL) (own *colorRouter, other []router.PriorityRouter, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -202,7 +202,7 @@ func (f *routers) chainOf(url *common.URL) (own *colorRouter, other []router.Pri
 	return own, other, true
 }
 
-// hasStaticRules reports whether the program has given a reference rules of its own.
+// hasStaticRules reports whether the program configured routing rules for the reference itself.
 func hasStaticRules(url *common.URL) bool {
 	for _, u := range []*common.URL{url, url.SubURL} {
 		if u == nil {
@@ -216,13 +216,13 @@ func hasStaticRules(url *common.URL) bool {
 	return false
 }
 
-// clusterNames are dubbo-go's strategies for the instances of one registry.
+// clusterNames are the names of dubbo-go's cluster strategies for the instances of one registry.
 var clusterNames = []string{
 	constant.ClusterKeyAvailable, constant.ClusterKeyBroadcast, constant.ClusterKeyFailback, constant.ClusterKeyFailfast, constant.ClusterKeyFailover,
 	constant.ClusterKeyFailsafe, constant.ClusterKeyForking, constant.ClusterKeyZoneAware, constant.ClusterKeyAdaptiveService,
 }
 
-// shorten puts shortcuts under dubbo-go's clusters, those that are linked.
+// shorten puts a shortcut under each of dubbo-go's clusters that is linked into the program.
 func (f *routers) shorten() {
 	for name, factory := range extension.GetRouterFactories() {
 		if name != extensionName {

@@ -15,7 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// chained is a directory that counts how often dubbo-go's chain is asked.
+// chained is a directory that counts the calls of dubbo-go's chain.
 type chained struct {
 	clusterdirectory.Directory
 	asked int
@@ -23,7 +23,7 @@ type chained struct {
 
 func (c *chained) List(base.Invocation) []base.Invoker { c.asked++; return nil }
 
-// last is a router with a rule: only the last instance.
+// last is a router that selects only the last instance.
 type last struct{ router.PriorityRouter }
 
 func (last) Route(list []base.Invoker, _ *common.URL, _ base.Invocation) []base.Invoker {
@@ -60,7 +60,7 @@ func TestShortcutOnlyWhereTheChainAddsNothing(t *testing.T) {
 			s := &shortcut{Directory: dir, own: p.router}
 			c.change(p, consumer, inv, s)
 			p.router.settle()
-			s.List(newInvocation()) // dubbo-go tells the consumer's URL in the first call
+			s.List(newInvocation()) // dubbo-go provides the consumer's URL in the first call
 			if dir.asked != 1 {
 				t.Fatal("the chain was not asked before the consumer's URL was known")
 			}
@@ -106,7 +106,7 @@ func TestShortcutNeedsAllRouters(t *testing.T) {
 	if !slices.IsSortedFunc(other, func(a, b router.PriorityRouter) int { return int(a.Priority() - b.Priority()) }) {
 		t.Error("the routers are not in the chain's order")
 	}
-	if _, _, ok := f.chainOf(made(f, constant.ScriptRouterFactoryKey)); ok {
+	if _, _, ok := f.chainOf(made(f, constant.ConditionAppRouterFactoryKey)); ok {
 		t.Error("a shortcut past a router that is not known")
 	}
 	url = made(f, "")

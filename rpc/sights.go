@@ -8,19 +8,21 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/route"
-	"github.com/bluegreen-go/bluegreen/internal/view"
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// lookAgain is when parts are asked again where time may have changed the answer. Each time
-// a report is sent.
+// lookAgain is the delay before the parts are checked again if the answer can change with time.
+// Each check sends a report.
 const lookAgain = 5 * time.Second
 
-// behind implements sdk.Part: the references' lists have every registered colour that
-// they must have, and none that is out. What one of its registries lacks, another may
-// have. compared reports whether what the registry has of an interface, and of a
-// service, is what is known here, at a time or later.
+// behind implements sdk.Part. It returns the colours to which the process is blind, and the colours
+// that are still listed although they are out. If one registry of a reference lacks a colour,
+// another one may have it.
+//
+// compared reports whether the known instances of an interface and a service were equal to those in
+// the registry at the given time or later.
 func (f *routers) behind(ch *sdk.Channel, compared func(iface, service string, since time.Time) bool) []string {
 	f.mu.Lock()
 	list := f.list
@@ -28,7 +30,7 @@ func (f *routers) behind(ch *sdk.Channel, compared func(iface, service string, s
 	var asked []*colorRouter
 	var lists []*route.List[base.Invoker]
 	var ifaces []string
-	var partial []bool // by application, dubbo-go leaves out instances whose metadata it could not fetch
+	var partial []bool // in application mode, dubbo-go omits instances whose metadata it could not fetch
 	for _, r := range list {
 		iface, byApplication := r.url.Service(), r.url.Protocol == constant.ServiceRegistryProtocol
 		if up := r.above.Load(); up != nil {
@@ -54,11 +56,11 @@ func (f *routers) behind(ch *sdk.Channel, compared func(iface, service string, s
 	return blind
 }
 
-// compared reports whether all that Nacos tells of an interface, by its own name and by
-// the service's, was found to be what it has, at since or later.
+// compared reports whether all lists that Nacos has sent for an interface, under its own name and
+// under the service's name, were equal to the registry's lists at the time since or later.
 func (in *Installed) compared(iface, service string, since time.Time) bool {
 	found, missing := 0, 0
-	for _, n := range in.naming {
+	for _, n := range in.Naming() {
 		same, open := n.Compared(since, func(name string) bool {
 			return name == service || strings.HasPrefix(name, providers+iface+":")
 		})
@@ -67,7 +69,7 @@ func (in *Installed) compared(iface, service string, since time.Time) bool {
 	return found > 0 && missing == 0
 }
 
-// sights is what all references see together.
+// sights returns the observations of all references together.
 func (f *routers) sights() (all sdk.Sights) {
 	f.mu.Lock()
 	list := slices.Clone(f.list)
@@ -80,7 +82,7 @@ func (f *routers) sights() (all sdk.Sights) {
 	return all
 }
 
-// look adds what control must know of one list of instances.
+// look adds the observations from one list of instances.
 func look(v *view.View[base.Invoker], into *sdk.Sights) {
 	v.Sights(into, func(x base.Invoker) (string, bool) {
 		url := x.GetURL()
@@ -91,7 +93,7 @@ func look(v *view.View[base.Invoker], into *sdk.Sights) {
 	})
 }
 
-// part is the adapter as a part of the process that follows the rules.
+// part makes the adapter a part of the process that follows the rules.
 type part struct{ in *Installed }
 
 var _ sdk.Observer = part{}

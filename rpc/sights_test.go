@@ -13,14 +13,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// By application, dubbo-go leaves out an instance whose metadata it could not fetch.
-// A caller that knows no other interface of its colour cannot tell that from one that
-// does not offer the interface.
+// In application mode, dubbo-go omits an instance whose metadata it could not fetch. A caller that
+// knows no other interface of this colour cannot distinguish this from an instance that does not
+// offer the interface.
 func TestBlindByApplication(t *testing.T) {
 	const byInterface, byApplication = constant.RegistryProtocol, constant.ServiceRegistryProtocol
 	for _, c := range []struct {
 		name       string
-		registries []string // of the reference; several have one list
+		registries []string // of the reference; several registries share one list
 		want       string
 	}{
 		{"by interface", []string{byInterface}, "[]"},
@@ -42,7 +42,7 @@ func TestBlindByApplication(t *testing.T) {
 					}
 					f.byURL[url].above.Store(top)
 				}
-				top.list.Set([]base.Invoker{p.instances[0]}, top.classify) // of blue
+				top.list.Set([]base.Invoker{p.instances[0]}, top.classify) // only blue
 				blind := func() string {
 					return fmt.Sprint(f.behind(ch, func(string, string, time.Time) bool { return true }))
 				}

@@ -1,16 +1,14 @@
 package rpc_test
 
 import (
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// publish puts channels into the devstack as control would.
+// publish writes channels to the devstack like control does.
 func publish(t *testing.T, dev *devstack.Server, index int64, channels ...*sdk.Channel) {
 	t.Helper()
 	ix := &sdk.Index{APIVersion: sdk.APIVersion, Revision: index, Channels: map[string]int64{}}
@@ -45,58 +43,23 @@ func active(name string, revision int64, blue, green int, services ...string) *s
 	}
 }
 
-// eventually waits for a condition.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	const limit = 2 * time.Minute
-	deadline := time.Now().Add(limit)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", limit, what)
-		}
-		<-time.After(20 * time.Millisecond)
-	}
-}
-
 func TestRequestsKeepTheirColour(t *testing.T) {
-	dev := devstack.RunT(t)
-	publish(t, dev, 1, active("checkout", 1, 1, 3, "order", "payment"))
-	node := func(app, color string, consume ...string) *dubbotest.Node {
-		cfg := dubbotest.Config{App: app, Color: color, Version: "v1", Registry: dev.Addr(), Consume: consume}
-		if app != "gateway" {
-			cfg.Provide = []string{"x." + app}
-		}
-		return dubbotest.Start(t, cfg)
-	}
-	for _, color := range []string{"blue", "green"} {
-		node("payment", color)
-	}
-	node("pricing", "", "x.payment") // outside the channel
-	for _, color := range []string{"blue", "green"} {
-		node("order", color, "x.payment", "x.pricing")
-	}
-	gateway := node("gateway", "", "x.order")
-	eventually(t, "the gateway sees everybody", func() bool {
-		return len(gateway.State().Channels) == 1 && gateway.State().Channels[0].Converged == 1
-	})
-	got := gateway.Call("x.order", "x.payment;x.pricing(x.payment);x.payment", 1000, 8)
+	t.Parallel()
+	w := newTestRegistry(t, active("checkout", 1, 1, 3, "order", "payment"))
+	w.pair("payment")
+	w.start("pricing", "", "x.payment") // outside the channel
+	blue, green := w.pair("order", "x.payment", "x.pricing")
+	gateway := w.gateway(1, "x.order")
+	w.converged(1, blue, green)
+	requests := soak.Pick(100, 1000)
+	got := gateway.Call("x.order", "x.payment;x.pricing(x.payment);x.payment", requests, 8)
 	if len(got.Errors) > 0 {
 		t.Fatalf("failed calls: %v", got.Errors)
 	}
-	blue := 0
-	for tree, n := range got.Replies {
-		if strings.Contains(tree, "/blue/") && strings.Contains(tree, "/green/") {
-			t.Errorf("%d requests crossed: %s", n, tree)
-		}
-		if strings.Contains(tree, "/blue/") {
-			blue += n
-		}
-	}
-	if blue < 190 || blue > 310 { // 250 ± 4.4 standard deviations
-		t.Errorf("%d of 1000 requests were blue, want about 250", blue)
-	}
-	if s := gateway.State().Channels[0]; s.InFlight != (sdk.PerColor[int64]{}) || s.Starts.Blue+s.Starts.Green != 1000 {
-		t.Errorf("counted %+v in flight and %+v started, want none and 1000", s.InFlight, s.Starts)
+	wantSticky(t, got)
+	wantShare(t, colors(got), 0.25)
+	if s := gateway.State().Channels[0]; s.InFlight != (sdk.PerColor[int64]{}) || s.Starts.Blue+s.Starts.Green != int64(requests) {
+		t.Errorf("counted %+v in flight and %+v started, want none and %d", s.InFlight, s.Starts, requests)
 	}
 	one := gateway.CallAsOne("x.order", "x.payment", 50, 5)
 	if len(one.Replies) != 1 || len(one.Errors) > 0 {

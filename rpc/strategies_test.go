@@ -15,13 +15,14 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/common/extension"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// strategies are the cluster strategies of dubbo-go, each with the load balancer
-// that it is tried with.
+// strategies lists dubbo-go's cluster strategies, each with the load balancer for its test.
 var strategies = map[string]string{
 	constant.ClusterKeyFailover:        constant.LoadBalanceKeyRandom,
 	constant.ClusterKeyFailfast:        constant.LoadBalanceKeyRandom,
@@ -31,10 +32,10 @@ var strategies = map[string]string{
 	constant.ClusterKeyBroadcast:       constant.LoadBalanceKeyRandom,
 	constant.ClusterKeyAvailable:       constant.LoadBalanceKeyRandom,
 	constant.ClusterKeyZoneAware:       constant.LoadBalanceKeyRandom,
-	constant.ClusterKeyAdaptiveService: constant.LoadBalanceKeyP2C, // knows no other
+	constant.ClusterKeyAdaptiveService: constant.LoadBalanceKeyP2C, // supports no other load balancer
 }
 
-// balancers are the load balancers of dubbo-go.
+// balancers lists dubbo-go's load balancers.
 var balancers = []string{
 	constant.LoadBalanceKeyRandom,
 	constant.LoadBalanceKeyRoundRobin,
@@ -45,7 +46,8 @@ var balancers = []string{
 	constant.LoadBalanceKeyAliasMethod,
 }
 
-// What another version of dubbo-go brings is to be looked at before it is used.
+// This test fails if another version of dubbo-go has new strategies or load balancers. Check them
+// before you use the version.
 func TestStrategiesAreKnown(t *testing.T) {
 	var want []string
 	for name := range strategies {
@@ -65,8 +67,8 @@ func TestStrategiesAreKnown(t *testing.T) {
 	}
 }
 
-// clustersOfDubbo reads in dubbo-go's source which cluster strategies there are:
-// their map cannot be listed.
+// clustersOfDubbo reads the names of the cluster strategies from dubbo-go's source, because their
+// map cannot be listed.
 func clustersOfDubbo(t *testing.T) (names []string) {
 	t.Helper()
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "dubbo.apache.org/dubbo-go/v3").Output()
@@ -111,7 +113,7 @@ func literal(e ast.Expr) string {
 	return text
 }
 
-// source visits the syntax of a folder, tests left out.
+// source calls visit for the syntax of all Go files in a folder except tests.
 func source(t *testing.T, dir string, visit func(ast.Node)) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -129,11 +131,11 @@ func source(t *testing.T, dir string, visit func(ast.Node)) {
 	}
 }
 
-// twoEach is a world with two orders and a payment of each colour. Orders take
-// part in dubbo-go's adaptive service.
+// twoEach starts a registry with two orders and one payment of each colour. The orders support
+// dubbo-go's adaptive service.
 func twoEach(t *testing.T) (gateway *dubbotest.Node, orders sdk.PerColor[[]*dubbotest.Node]) {
 	t.Helper()
-	w := newWorld(t, active("checkout", 1, 1, 3, "order", "payment"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 3, "order", "payment"))
 	w.pair("payment")
 	var all []*dubbotest.Node
 	for _, color := range []sdk.Color{sdk.Blue, sdk.Green, sdk.Blue, sdk.Green} {
@@ -163,19 +165,24 @@ func TestStrategiesKeepTheirColour(t *testing.T) {
 		ways = append(ways, constant.ClusterKeyFailover+","+balancer)
 	}
 	slices.Sort(ways)
+	var all sdk.PerColor[int]
+	requests := soak.Pick(12, 80)
 	for _, way := range slices.Compact(ways) {
 		t.Run(way, func(t *testing.T) {
 			iface := "x.order@" + way
-			eventually(t, "the reference sees the orders", func() bool { return len(gateway.Call(iface, "", 1, 1).Errors) == 0 })
-			got := gateway.Call(iface, "x.payment;x.payment", 80, 4)
+			eventually.True(t, "the reference sees the orders", func() bool { return len(gateway.Call(iface, "", 1, 1).Errors) == 0 })
+			got := gateway.Call(iface, "x.payment;x.payment", requests, 4)
 			wantSticky(t, got)
-			wantShare(t, colors(got), 0.25)
-			one := colors(gateway.CallAsOne(iface, "", 20, 2))
-			if one.Blue+one.Green != 20 || one.Blue > 0 && one.Green > 0 {
-				t.Errorf("one request's calls: %+v, want 20 of one colour", one)
+			c := colors(got)
+			wantShare(t, c, 0.25)
+			all.Blue, all.Green = all.Blue+c.Blue, all.Green+c.Green
+			one := colors(gateway.CallAsOne(iface, "", 10, 2))
+			if one.Blue+one.Green != 10 || one.Blue > 0 && one.Green > 0 {
+				t.Errorf("one request's calls: %+v, want 10 of one colour", one)
 			}
 		})
 	}
+	wantShare(t, all, 0.25)
 	if n := gateway.Crossings("checkout", "load-balancer"); n != 0 {
 		t.Errorf("load balancers left the colour %d times", n)
 	}

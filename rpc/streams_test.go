@@ -3,19 +3,20 @@ package rpc_test
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A stream stays on the colour that it was opened with, whatever the rules say by
-// then, and counts as under way at both ends until it is over.
+// A stream stays on the colour on which it was opened, even if the rules change. It counts as in
+// flight at both ends until it is over.
 func TestStreamsKeepTheirColour(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order", "payment"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order", "payment"))
 	start := func(app, color string, consume ...string) *dubbotest.Node {
 		cfg := w.config(app, color, consume...)
 		cfg.Provide = []string{"s." + app}
-		return dubbotest.Start(t, cfg)
+		return w.launch(cfg)
 	}
 	start("payment", "blue")
 	start("payment", "green")
@@ -57,14 +58,14 @@ func TestStreamsKeepTheirColour(t *testing.T) {
 	}
 }
 
-// A call without a reply carries its decisions, and is counted where it is served.
+// A call without a reply carries its decisions, and is counted by the provider.
 func TestOneWay(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 3, "order", "payment"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 3, "order", "payment"))
 	start := func(app, color string, consume ...string) *dubbotest.Node {
 		cfg := w.config(app, color, consume...)
 		cfg.Provide = []string{"d." + app}
-		return dubbotest.Start(t, cfg)
+		return w.launch(cfg)
 	}
 	payments := []*dubbotest.Node{start("payment", "blue"), start("payment", "green")}
 	orders := []*dubbotest.Node{start("order", "blue", "d.payment"), start("order", "green", "d.payment")}
@@ -76,7 +77,7 @@ func TestOneWay(t *testing.T) {
 		t.Fatal(got.Errors)
 	}
 	for _, nodes := range [][]*dubbotest.Node{orders, payments} {
-		eventually(t, "all have arrived", func() bool { return starts(nodes[0])+starts(nodes[1]) == calls })
+		eventually.True(t, "all have arrived", func() bool { return starts(nodes[0])+starts(nodes[1]) == calls })
 		wantShare(t, sdk.PerColor[int]{Blue: starts(nodes[0]), Green: starts(nodes[1])}, 0.25)
 		for _, n := range nodes {
 			wantNothingArrived(t, n)

@@ -6,13 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
-	"github.com/bluegreen-go/bluegreen/internal/tlstest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// secured returns the address of a TLS front before the world's Nacos.
-func (w *world) secured(files tlstest.Files, mutual bool) string {
+// secured starts a TLS proxy for the Nacos and returns its address.
+func (w *testRegistry) secured(files tlstest.Files, mutual bool) string {
 	w.t.Helper()
 	host, text, err := net.SplitHostPort(w.dev.Addr())
 	if err != nil {
@@ -25,17 +26,18 @@ func (w *world) secured(files tlstest.Files, mutual bool) string {
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(tlstest.FrontNacos(w.t, files.Server(w.t, mutual), host, port)))
 }
 
-// overTLS is a node whose file names a registry behind TLS.
-func (w *world) overTLS(address, ca, cert, key, color string) dubbotest.Config {
+// overTLS returns the configuration of a node whose file contains a registry behind TLS.
+func (w *testRegistry) overTLS(address, ca, cert, key, color string) dubbotest.Config {
 	cfg := w.fromFile("order", color, nil, nacosAt(address, dubbotest.Interface))
 	cfg.Registry = address
 	cfg.YAML.CA, cfg.YAML.Cert, cfg.YAML.Key = ca, cert, key
 	return cfg
 }
 
-// dubbo-go v3.3.2 has no TLS for its registries; the connection that Install
-// makes has, and dubbo-go uses it.
+// dubbo-go v3.3.2 does not support TLS for its registries. The connection that Install creates
+// does, and dubbo-go uses it.
 func TestRegistryOverTLS(t *testing.T) {
+	t.Parallel()
 	files := tlstest.New(t)
 	for _, tt := range []struct {
 		name      string
@@ -44,11 +46,11 @@ func TestRegistryOverTLS(t *testing.T) {
 	}{{"CA", false, "", ""}, {"mutual", true, files.ClientCert, files.ClientKey}} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, drained(1))
+			w := newTestRegistry(t, drained(1))
 			n := dubbotest.Start(t, w.overTLS(w.secured(files, tt.mutual), files.CA, tt.cert, tt.key, "blue"))
 			bornDrained(t, w.dev, n, "providers:x.order::")
 			w.publish(staged(2, 1, 1, sdk.Full, sdk.Full))
-			eventually(t, "it follows", func() bool {
+			eventually.True(t, "it follows", func() bool {
 				list := w.dev.Instances("DEFAULT_GROUP", "providers:x.order::")
 				return len(list) == 1 && list[0].Enable
 			})
@@ -56,15 +58,15 @@ func TestRegistryOverTLS(t *testing.T) {
 	}
 }
 
-// A server with a certificate of another CA gets nothing, and the log says why
-// and of whom.
+// If the server's certificate is from another CA, the process sends nothing. The log contains the
+// reason and the address.
 func TestRegistryOfAnotherCA(t *testing.T) {
 	t.Parallel()
 	files, other := tlstest.New(t), tlstest.New(t)
-	w := newWorld(t, drained(1))
+	w := newTestRegistry(t, drained(1))
 	address := w.secured(files, false)
 	n := dubbotest.Spawn(t, w.overTLS(address, other.CA, "", "", "blue"))
-	eventually(t, "the log says why", func() bool {
+	eventually.True(t, "the log says why", func() bool {
 		for line := range strings.Lines(n.Log()) {
 			if strings.Contains(line, "the rules cannot be read") && strings.Contains(line, "certificate signed by unknown authority") && strings.Contains(line, address) {
 				return true
@@ -77,35 +79,35 @@ func TestRegistryOfAnotherCA(t *testing.T) {
 	}
 }
 
-// Application mode needs dubbo-go's metadata report, a connection of its own to
-// Nacos without TLS; the variables of nacos-sdk-go give it TLS.
+// Application mode needs dubbo-go's metadata report. It has its own connection to Nacos, without
+// TLS; nacos-sdk-go's environment variables turn TLS on.
 func TestMetadataReportOverTLS(t *testing.T) {
+	t.Parallel()
 	files := tlstest.New(t)
-	t.Setenv("nacos_remote_client_rpc_tls_enable", "true")
-	t.Setenv("nacos_remote_client_rpc_tls_trustCollectionChainPath", files.CA)
-	w := newWorld(t, drained(1))
+	w := newTestRegistry(t, drained(1))
 	address := w.secured(files, false)
 	cfg := w.overTLS(address, files.CA, "", "", "blue")
+	cfg.Env = []string{"nacos_remote_client_rpc_tls_enable=true", "nacos_remote_client_rpc_tls_trustCollectionChainPath=" + files.CA}
 	cfg.YAML.Text = file("order", cfg.Port, cfg.Provide, nil, nacosAt(address, "service"))
 	n := dubbotest.Start(t, cfg)
 	bornDrained(t, w.dev, n, "order")
-	eventually(t, "the metadata is there", func() bool {
+	eventually.True(t, "the metadata is there", func() bool {
 		_, ok := w.dev.Config("dubbo", "x.order")
 		_, mapped := w.dev.Config("mapping", "x.order")
 		return ok || mapped
 	})
 }
 
-// A registry in another Nacos than the rules is named as well.
+// The log also contains the address if the registry is in another Nacos than the rules.
 func TestRegistryElsewhereOfAnotherCA(t *testing.T) {
 	t.Parallel()
 	files, other := tlstest.New(t), tlstest.New(t)
-	w := newWorld(t, drained(1))
+	w := newTestRegistry(t, drained(1))
 	address := w.secured(other, false)
 	cfg := w.overTLS(address, files.CA, "", "", "blue")
 	cfg.YAML.Rules = w.secured(files, false)
 	n := dubbotest.Spawn(t, cfg)
-	eventually(t, "the log says why", func() bool {
+	eventually.True(t, "the log says why", func() bool {
 		for line := range strings.Lines(n.Log()) {
 			if strings.Contains(line, "registry write failed") && strings.Contains(line, "certificate signed by unknown authority") && strings.Contains(line, address) {
 				return true

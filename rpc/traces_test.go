@@ -14,16 +14,18 @@ import (
 	"testing"
 	"time"
 
+	_ "dubbo.apache.org/dubbo-go/v3/otel/trace/otlp" // the exporter that these nodes use
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing/crossings"
 )
 
-// spanFile writes the spans that it is sent as the Collector's file exporter does.
+// spanFile writes the received spans like the Collector's file exporter.
 type spanFile struct {
 	t  *testing.T
 	mu sync.Mutex
@@ -65,17 +67,17 @@ func (f *spanFile) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// asHex returns what protojson, which writes bytes as base64, writes as the
-// hexadecimal digits that OTLP wants.
+// asHex converts an id from protojson's encoding to the hexadecimal digits of OTLP. protojson
+// writes bytes as base64.
 func asHex(id []byte) []byte {
 	digits, _ := base64.StdEncoding.DecodeString(hex.EncodeToString(id))
 	return digits
 }
 
-// check reads the file once it has so many spans.
+// check reads the file when it contains the wanted number of spans.
 func (f *spanFile) check(want int) (found []crossings.Crossing, s crossings.Summary) {
 	f.t.Helper()
-	eventually(f.t, "all spans are there", func() bool {
+	eventually.True(f.t, "all spans are there", func() bool {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		return f.spans >= want
@@ -93,17 +95,17 @@ func (f *spanFile) check(want int) (found []crossings.Crossing, s crossings.Summ
 	return found, c.Summary()
 }
 
-// The spans of real processes show that requests keep to their colour, and with an
-// instance missing exactly the calls that the callers have corrected.
+// Requests of real processes keep their colour according to their spans. If an instance is missing,
+// the spans show exactly the calls that the callers have corrected.
 func TestTracesOfProcesses(t *testing.T) {
 	t.Parallel()
 	for _, whole := range []bool{true, false} {
-		w := newWorld(t, active("checkout", 1, 1, 1, "order", "payment"))
+		w := newTestRegistry(t, active("checkout", 1, 1, 1, "order", "payment"))
 		file, address := newSpanFile(t)
 		start := func(app, color string, consume ...string) *dubbotest.Node {
 			cfg := w.config(app, color, consume...)
 			cfg.Traces = address
-			return dubbotest.Start(t, cfg)
+			return w.launch(cfg)
 		}
 		start("payment", "green")
 		if whole {
@@ -115,7 +117,7 @@ func TestTracesOfProcesses(t *testing.T) {
 			w.converged(1, append(orders, gateway)...)
 		} else {
 			w.converged(1, gateway)
-			eventually(t, "the blue order sees the green payment", func() bool {
+			eventually.True(t, "the blue order sees the green payment", func() bool {
 				state := orders[0].State()
 				return len(state.Channels) == 1 && slices.Equal(state.Channels[0].Blind, []string{"payment/blue"})
 			})
@@ -125,7 +127,7 @@ func TestTracesOfProcesses(t *testing.T) {
 		if n := sum(got.Replies); n != requests {
 			t.Fatalf("%d answers to %d requests: %v", n, requests, got.Errors)
 		}
-		found, s := file.check(5 * requests) // a span of the request, and of both ends of two calls
+		found, s := file.check(5 * requests) // one span of the request, and one from each end of two calls
 		corrected := orders[0].Crossings("checkout", "corrected")
 		if whole && (len(found) != 0 || s.Marked < requests) || !whole && (int64(len(found)) != corrected || corrected == 0) {
 			t.Errorf("whole: %t: %d crossings in %d traces, and the callers have corrected %d calls: %+v", whole, len(found), s.Marked, corrected, s)

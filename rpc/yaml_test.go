@@ -6,12 +6,13 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// file is a dubbo-go configuration file. registries are lines of YAML, flow style.
+// file returns a dubbo-go configuration file. registries are lines of YAML, in flow style.
 func file(app string, port int, provide, consume []string, registries ...string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "dubbo:\n  application: {name: %s}\n  logger: {driver: zap, level: error, format: text, appender: console}\n", app)
@@ -32,8 +33,8 @@ func file(app string, port int, provide, consume []string, registries ...string)
 	return b.String()
 }
 
-// fromFile is a node that dubbo-go's file starts.
-func (w *world) fromFile(app, color string, consume []string, registries ...string) dubbotest.Config {
+// fromFile returns the configuration of a node that starts from a dubbo-go file.
+func (w *testRegistry) fromFile(app, color string, consume []string, registries ...string) dubbotest.Config {
 	cfg := w.config(app, color, consume...)
 	cfg.Port = freeport.New(w.t)
 	cfg.YAML = &dubbotest.YAML{Text: file(app, cfg.Port, cfg.Provide, consume, registries...)}
@@ -45,17 +46,17 @@ func nacosAt(address, kind string) string {
 		address, kind, kind != dubbotest.Interface)
 }
 
-// drained is a channel whose blue is out.
+// drained returns a channel in which blue is out.
 func drained(revision int64) *sdk.Channel {
 	return staged(revision, 0, 1, sdk.Out, sdk.Full)
 }
 
-// bornDrained fails the test unless every write of the node, from the first on,
-// came disabled, and there was one for each of the services.
+// bornDrained fails the test unless the node registered all services, and every write of the node
+// was disabled, including the first one.
 func bornDrained(t *testing.T, dev *devstack.Server, n *dubbotest.Node, services ...string) {
 	t.Helper()
 	for _, service := range services {
-		eventually(t, service+" is registered", func() bool { return len(dev.Instances("DEFAULT_GROUP", service)) > 0 })
+		eventually.True(t, service+" is registered", func() bool { return len(dev.Instances("DEFAULT_GROUP", service)) > 0 })
 		for _, i := range dev.Instances("DEFAULT_GROUP", service) {
 			if i.Port == uint64(n.Cfg.Port) && (i.Enable || i.Metadata["bg.color"] != "blue") {
 				t.Errorf("%s: enabled %t, metadata %v, want it disabled and blue", service, i.Enable, i.Metadata)
@@ -69,13 +70,14 @@ func bornDrained(t *testing.T, dev *devstack.Server, n *dubbotest.Node, services
 			}
 		}
 	}
-	// Nacos has the record a moment before the process hears that it was written.
-	eventually(t, "Verify finds the registration", func() bool { return n.Verify() == "" })
+	// Nacos has the record a moment before the process receives the response to its write.
+	eventually.True(t, "Verify finds the registration", func() bool { return n.Verify() == "" })
 }
 
-// dubbo.Load registers through the SDK, the first write included, in every
-// registry-type, and follows the rules from there.
+// With dubbo.Load, all registrations pass through the SDK, including the first write, and then
+// follow the rules. This holds for every registry-type.
 func TestFileIsBornDrained(t *testing.T) {
+	t.Parallel()
 	for kind, services := range map[string][]string{
 		dubbotest.Interface: {"providers:x.order::"},
 		"service":           {"order"},
@@ -83,12 +85,12 @@ func TestFileIsBornDrained(t *testing.T) {
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, drained(1))
+			w := newTestRegistry(t, drained(1))
 			n := dubbotest.Start(t, w.fromFile("order", "blue", nil, nacosAt(w.dev.Addr(), kind)))
 			bornDrained(t, w.dev, n, services...)
 			w.publish(staged(2, 1, 1, sdk.Full, sdk.Full))
 			for _, service := range services {
-				eventually(t, service+" follows", func() bool {
+				eventually.True(t, service+" follows", func() bool {
 					list := w.dev.Instances("DEFAULT_GROUP", service)
 					return len(list) == 1 && list[0].Enable
 				})
@@ -97,38 +99,40 @@ func TestFileIsBornDrained(t *testing.T) {
 	}
 }
 
-// The instance API does the same.
+// Registration with the instance API also passes through the SDK.
 func TestInstanceAPIIsBornDrained(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, drained(1))
+	w := newTestRegistry(t, drained(1))
 	bornDrained(t, w.dev, w.start("order", "blue"), "providers:x.order::")
 }
 
-// Calls between services that files start keep their colour.
+// Calls keep their colour between services that start from files.
 func TestFilesKeepTheirColour(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, active("checkout", 1, 1, 1, "order", "payment"))
+	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order", "payment"))
 	at := nacosAt(w.dev.Addr(), dubbotest.Interface)
+	var callers []*dubbotest.Node
 	for _, color := range []string{"blue", "green"} {
-		dubbotest.Start(t, w.fromFile("payment", color, nil, at))
-		dubbotest.Start(t, w.fromFile("order", color, []string{"x.payment"}, at))
+		dubbotest.Spawn(t, w.fromFile("payment", color, nil, at))
+		callers = append(callers, dubbotest.Spawn(t, w.fromFile("order", color, []string{"x.payment"}, at)))
 	}
-	gateway := dubbotest.Start(t, w.fromFile("gateway", "", []string{"x.order"}, at))
-	w.converged(1, gateway)
-	eventually(t, "both colours answer", func() bool {
+	gateway := dubbotest.Spawn(t, w.fromFile("gateway", "", []string{"x.order"}, at))
+	w.converged(1, append(callers, gateway)...)
+	eventually.True(t, "both colours answer", func() bool {
 		c := colors(gateway.Call("x.order", "x.payment", 40, 1))
 		return c.Blue > 0 && c.Green > 0
 	})
 	wantSticky(t, gateway.Call("x.order", "x.payment", 200, 4))
 }
 
-// spellings are the ways to write an address, with what Install may be told for
-// each. docs/configuration.md has them as a table.
+// The test covers the ways to write an address, with the address for Install in each case.
+// docs/configuration.md contains them as a table.
 func TestSpellingsOfTheAddress(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name string
 		file func(addr string) string // in dubbo-go's file
-		told func(addr string) string // to Install; nil: what dubboyaml reads
+		told func(addr string) string // for Install; nil: the value that dubboyaml reads
 	}{
 		{"scheme", func(a string) string { return "nacos://" + a }, nil},
 		{"scheme for dubbo-go alone", func(a string) string { return "nacos://" + a }, func(a string) string { return a }},
@@ -140,7 +144,7 @@ func TestSpellingsOfTheAddress(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, drained(1))
+			w := newTestRegistry(t, drained(1))
 			cfg := w.fromFile("order", "blue", nil, nacosAt(c.file(w.dev.Addr()), dubbotest.Interface))
 			if c.told != nil {
 				cfg.YAML.Told = []string{c.told(w.dev.Addr())}
@@ -150,10 +154,10 @@ func TestSpellingsOfTheAddress(t *testing.T) {
 	}
 }
 
-// Several registries: each is owned. The rules may be in a third Nacos.
+// The SDK controls all of several registries. The rules may be in a third Nacos.
 func TestSeveralRegistriesAndRulesElsewhere(t *testing.T) {
 	t.Parallel()
-	rules := newWorld(t, drained(1))
+	rules := newTestRegistry(t, drained(1))
 	first, second := devstack.RunT(t), devstack.RunT(t)
 	cfg := rules.fromFile("order", "blue", nil,
 		nacosAt(first.Addr(), dubbotest.Interface), nacosAt("nacos://"+second.Addr(), dubbotest.Interface))
@@ -167,7 +171,7 @@ func TestSeveralRegistriesAndRulesElsewhere(t *testing.T) {
 	}
 	rules.publish(staged(2, 1, 1, sdk.Full, sdk.Full))
 	for _, dev := range []*devstack.Server{first, second} {
-		eventually(t, "registered in both", func() bool {
+		eventually.True(t, "registered in both", func() bool {
 			list := dev.Instances("DEFAULT_GROUP", "providers:x.order::")
 			return len(list) == 1 && list[0].Enable
 		})

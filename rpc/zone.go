@@ -8,28 +8,29 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/cluster/cluster"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/route"
-	"github.com/bluegreen-go/bluegreen/internal/view"
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
 )
 
-// clusters is a list of which the entries are no instances but clusters, each
-// with a directory and a router of its own: the registries of a caller that has
-// several, or the groups behind a reference to several.
+// clusters is a list whose entries are clusters instead of instances. Each cluster has its own
+// directory and router. They are the registries of a caller with several registries, or the groups
+// of a reference to several groups.
 type clusters struct {
 	invokers []base.Invoker
-	below    []*colorRouter // by position; nil: not known
+	below    []*colorRouter // by position; nil: unknown
 	last     atomic.Pointer[merged]
 }
 
-// merged is what stands behind all clusters together, as of some views of theirs.
+// merged holds the instances behind all clusters together, for one set of their views.
 type merged struct {
 	clusters []base.Invoker
 	of       []*view.View[base.Invoker] // by position; nil: nothing known
 	view     *view.View[base.Invoker]
-	having   sync.Map // a list of the view, by where it begins: the clusters that have some of it
+	having   sync.Map // clusters that contain instances of a list of the view, by the address of its first element
 }
 
-// clustersIn finds the routers behind a list; nil if its entries are instances.
+// clustersIn returns the clusters in a list, with their routers. It returns nil if the entries are
+// instances.
 func (f *routers) clustersIn(invokers []base.Invoker, classify func(base.Invoker) view.Class) *clusters {
 	cs := &clusters{invokers: invokers, below: make([]*colorRouter, len(invokers))}
 	found := false
@@ -45,11 +46,12 @@ func (f *routers) clustersIn(invokers []base.Invoker, classify func(base.Invoker
 	return cs
 }
 
-// pick returns the clusters of those given that an attempt of the call may go to:
-// the ones that have an instance for it. What is live is judged over all of them, so
-// a cluster without the colour, or the lane, is passed over before that is given up.
-// Each cluster's own router then decides by what it has. Without a call (nil), every
-// instance will do that is in no lane.
+// pick returns those of the given clusters that an attempt of the call may go to, because they have
+// a suitable instance. It evaluates the instances of all clusters together. The call therefore goes
+// to a cluster that has the decided colour or the lane, before it falls back to other instances.
+// The router of each cluster then decides with its own instances.
+//
+// Without a call (c is nil), every instance outside lanes is suitable.
 func (cs *clusters) pick(c *route.Call, invokers []base.Invoker) []base.Invoker {
 	m := cs.current(invokers)
 	p := view.Picked[base.Invoker]{Instances: m.view.Baseline()}
@@ -68,8 +70,8 @@ func (cs *clusters) pick(c *route.Call, invokers []base.Invoker) []base.Invoker 
 	return invokers
 }
 
-// with returns the clusters that have one of the instances, which are a list of the
-// view.
+// with returns the clusters that contain at least one of the instances. The instances must be a
+// list of the view.
 func (m *merged) with(instances []base.Invoker) (found []base.Invoker) {
 	if len(instances) == 0 {
 		return nil
@@ -91,8 +93,8 @@ func (m *merged) with(instances []base.Invoker) (found []base.Invoker) {
 	return found
 }
 
-// current merges what the clusters have now. It does the work once per change,
-// unless somebody has ruled clusters out.
+// current returns the merged instances of the clusters. It merges them once per change, and in
+// every call if another router has excluded clusters.
 func (cs *clusters) current(invokers []base.Invoker) *merged {
 	if !slices.Equal(invokers, cs.invokers) {
 		return cs.merge(invokers)
@@ -133,7 +135,7 @@ func (cs *clusters) merge(invokers []base.Invoker) *merged {
 	return m
 }
 
-// classOf returns what the cluster's own router takes an instance for.
+// classOf returns the class that the cluster's own router gives to an instance.
 func (m *merged) classOf(x base.Invoker) (class view.Class) {
 	for _, v := range m.of {
 		if v != nil && class == (view.Class{}) {
@@ -143,7 +145,7 @@ func (m *merged) classOf(x base.Invoker) (class view.Class) {
 	return class
 }
 
-// belong tells the routers of registries that r chooses among them.
+// belong sets r as the router that chooses among the routers of the registries.
 func (cs *clusters) belong(r *colorRouter) {
 	for _, below := range cs.below {
 		if below != nil && below.url.SubURL != nil && below != r {

@@ -15,8 +15,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// behindRegistries is the router above several registries, and their clusters by name.
-// Each registry is written "name: colour@lane colour@lane".
+// behindRegistries returns the router above several registries, and their clusters with names. The
+// format of a registry is "name: colour@lane colour@lane".
 func behindRegistries(p *path, registries ...string) (top *colorRouter, all []base.Invoker, name map[base.Invoker]string) {
 	name = map[base.Invoker]string{}
 	cs := &clusters{}
@@ -40,13 +40,14 @@ func behindRegistries(p *path, registries ...string) (top *colorRouter, all []ba
 	return top, cs.invokers, name
 }
 
-// A registry that has no instance for a call is passed over, whatever it lacks.
+// The router skips a registry that has no suitable instance for a call, whether the colour or the
+// lane is missing.
 func TestRegistriesThatServe(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		registries []string
-		text       string // of the request; "": it has no decisions
-		idle, want string // the registries while order is in no active channel, and while it is
+		text       string // of the request; "": no decisions
+		idle, want string // the registries if order is in no active channel, and if it is in one
 	}{
 		{"the lane is in one registry", []string{"A: blue green", "B: @f-1"}, "@f-1#1~checkout:b:7", "B", "B"},
 		{"others leave that registry alone", []string{"A: blue green", "B: @f-1"}, "#1~checkout:b:7", "A", "A"},
@@ -81,7 +82,7 @@ func TestRegistriesThatServe(t *testing.T) {
 				if active {
 					want = c.want
 				}
-				for range 2 { // what is remembered is the same
+				for range 2 { // the second result comes from the cache
 					inv := newInvocation()
 					if c.text != "" {
 						inv.SetAttachment(tracing.Key, c.text)

@@ -6,29 +6,31 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 )
 
-// AdminConfig says where the admin API is and who asks.
+// AdminConfig contains the address of the admin API and the credentials.
 type AdminConfig struct {
-	// Addresses are host:port of the servers' HTTP ports, or URLs with a context
-	// path; each is tried in turn.
+	// Addresses are host:port of the servers' HTTP ports, or URLs with a context path. The client
+	// tries them in order.
 	Addresses []string
 	// Namespace is the namespace id; "" is the public one.
 	Namespace string
-	// Username and Password log in, if Nacos asks for that. The user needs the
-	// admin role.
+	// Username and Password are used for the login, if Nacos requires one. The user needs the admin
+	// role.
 	Username, Password string
-	// Client makes the requests; nil is one with a timeout of 5 s.
+	// Client sends the requests; nil means a client with a timeout of 5 s.
 	Client *http.Client
 }
 
-// Admin is the admin API of a Nacos 3. Its methods may be called concurrently.
+// Admin is a client of the admin API of Nacos 3. Its methods may be called concurrently.
 type Admin struct {
 	cfg AdminConfig
 
@@ -36,7 +38,7 @@ type Admin struct {
 	token string
 }
 
-// NewAdmin returns the admin API; it connects at the first call.
+// NewAdmin returns a client of the admin API. It connects at the first call.
 func NewAdmin(cfg AdminConfig) (*Admin, error) {
 	if len(cfg.Addresses) == 0 {
 		return nil, errors.New("guard: no address of Nacos")
@@ -47,8 +49,11 @@ func NewAdmin(cfg AdminConfig) (*Admin, error) {
 			a = "http://" + a
 		}
 		u, err := url.Parse(a)
-		if err != nil || u.Host == "" {
+		if err != nil {
 			return nil, fmt.Errorf("guard: address %q: %w", a, err)
+		}
+		if u.Host == "" {
+			return nil, fmt.Errorf("guard: address %q has no host; use host:port or a URL", a)
 		}
 		if u.Path == "" || u.Path == "/" {
 			u.Path = "/nacos"
@@ -67,27 +72,51 @@ func NewAdmin(cfg AdminConfig) (*Admin, error) {
 
 const (
 	instancePath = "/v3/admin/ns/instance"
+	servicePath  = "/v3/admin/ns/service"
 	loginPath    = "/v3/auth/user/login"
 )
 
-// Errors by which answers are told apart.
+// Errors that distinguish the responses.
 var (
 	errNothing = errors.New("not found") // the service has no instance
 	errLogin   = errors.New("not allowed")
 )
 
-// List implements [Registry]. A service that nobody has registered is empty.
+// List implements [Registry]. For a service that does not exist it returns no instances.
+//
+// Nacos 3 lists the instances of one cluster only, by default of DEFAULT. List therefore first
+// requests the clusters of the service, and then the instances of each cluster.
 func (a *Admin) List(ctx context.Context, group, service string) ([]Instance, error) {
-	var list []Instance
-	err := a.call(ctx, http.MethodGet, instancePath+"/list", a.values(group, service), &list)
-	if errors.Is(err, errNothing) {
-		return nil, nil
+	var detail struct {
+		Clusters map[string]json.RawMessage `json:"clusterMap"`
 	}
-	return list, err
+	v := a.values(group, service)
+	if err := a.call(ctx, http.MethodGet, servicePath, v, &detail); err != nil {
+		return nil, unlessNothing(err)
+	}
+	var all []Instance
+	for _, cluster := range slices.Sorted(maps.Keys(detail.Clusters)) {
+		var list []Instance
+		v.Set("clusterName", cluster)
+		if err := a.call(ctx, http.MethodGet, instancePath+"/list", v, &list); unlessNothing(err) != nil {
+			return nil, err
+		}
+		all = append(all, list...)
+	}
+	return all, nil
 }
 
-// Edit implements [Registry]. It is what the console does: metadata that others
-// set there at the same instance is replaced.
+// unlessNothing returns nil if err means that the service or cluster does not exist, and otherwise
+// err.
+func unlessNothing(err error) error {
+	if errors.Is(err, errNothing) {
+		return nil
+	}
+	return err
+}
+
+// Edit implements [Registry]. It works like an edit in the console: it replaces metadata that other
+// clients have set there for the same instance.
 func (a *Admin) Edit(ctx context.Context, group, service string, e Edit) error {
 	metadata := e.Metadata
 	if metadata == nil {
@@ -105,7 +134,7 @@ func (a *Admin) Edit(ctx context.Context, group, service string, e Edit) error {
 	}
 	v.Set("weight", strconv.FormatFloat(e.Weight, 'g', -1, 64))
 	v.Set("enabled", strconv.FormatBool(e.Enabled))
-	v.Set("healthy", "true") // an ephemeral instance's health is not an operator's to set, and stays
+	v.Set("healthy", "true") // has no effect: an operator cannot set the health of an ephemeral instance
 	v.Set("ephemeral", "true")
 	v.Set("metadata", string(raw))
 	return a.call(ctx, http.MethodPut, instancePath, v, nil)
@@ -118,7 +147,8 @@ func (a *Admin) values(group, service string) url.Values {
 	return url.Values{"namespaceId": {a.cfg.Namespace}, "groupName": {group}, "serviceName": {service}}
 }
 
-// call asks each server until one answers, and logs in when told to.
+// call sends the request to one server after the other until one responds. It logs in if the server
+// requires it.
 func (a *Admin) call(ctx context.Context, method, path string, v url.Values, data any) error {
 	var errs []error
 	for _, base := range a.cfg.Addresses {
@@ -184,7 +214,7 @@ func (a *Admin) ask(ctx context.Context, method, base, path string, v url.Values
 	return judge(method+" "+path, raw, status, data)
 }
 
-// maxAnswer bounds what is read of an answer.
+// maxAnswer limits the size of a response that is read.
 const maxAnswer = 64 << 20
 
 func (a *Admin) do(req *http.Request) (body []byte, status int, err error) {
@@ -200,9 +230,12 @@ func (a *Admin) do(req *http.Request) (body []byte, status int, err error) {
 	return body, res.StatusCode, nil
 }
 
-// codeNotFound is what the body says beside status 404 for a service or cluster
-// that has no instance; a path that the server does not know has no such code.
-const codeNotFound = 30000
+// Codes in the response body for a service or cluster without instances. The first one comes with
+// status 404. The response for an unknown path has no code.
+const (
+	codeNotFound  = 30000
+	codeNoService = 21008
+)
 
 func judge(what string, body []byte, status int, data any) error {
 	var answer struct {
@@ -213,7 +246,7 @@ func judge(what string, body []byte, status int, data any) error {
 	switch {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		return fmt.Errorf("nacos: %s: %w: %.200s", what, errLogin, body)
-	case err == nil && status == http.StatusNotFound && answer.Code == codeNotFound:
+	case err == nil && (status == http.StatusNotFound && answer.Code == codeNotFound || answer.Code == codeNoService):
 		return fmt.Errorf("nacos: %s: %w: %.200s", what, errNothing, answer.Data)
 	case status == http.StatusNotFound || status == http.StatusGone || status == http.StatusNotImplemented:
 		return fmt.Errorf("nacos: %s: the server has no such API (Nacos 3 is needed): status %d", what, status)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// server answers like a Nacos that asks for a login.
+// server starts a server that responds like a Nacos that requires a login.
 func server(t *testing.T) (addr string, seen *[]string) {
 	t.Helper()
 	seen = &[]string{}
@@ -20,14 +20,23 @@ func server(t *testing.T) (addr string, seen *[]string) {
 		}
 		_, _ = fmt.Fprint(w, `{"accessToken":"t1","tokenTtl":18000}`)
 	})
-	mux.HandleFunc("/nacos/v3/admin/ns/instance/list", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("/nacos/v3/admin/ns/service", func(w http.ResponseWriter, r *http.Request) {
 		*seen = append(*seen, r.FormValue("namespaceId")+" "+r.FormValue("groupName")+" "+r.FormValue("serviceName"))
 		switch {
 		case r.Header.Get("Authorization") != "Bearer t1":
 			w.WriteHeader(http.StatusForbidden)
 		case r.FormValue("serviceName") == "none":
+			w.WriteHeader(http.StatusBadRequest)
+			_, _ = fmt.Fprint(w, `{"code":21008,"message":"service not exist","data":"service not found"}`)
+		default:
+			_, _ = fmt.Fprint(w, `{"code":0,"data":{"clusterMap":{"DEFAULT":{},"emptied":{}}}}`)
+		}
+	})
+	mux.HandleFunc("/nacos/v3/admin/ns/instance/list", func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.FormValue("clusterName") == "emptied":
 			w.WriteHeader(http.StatusNotFound)
-			_, _ = fmt.Fprint(w, `{"code":30000,"message":"server error","data":"service none is not found!"}`)
+			_, _ = fmt.Fprint(w, `{"code":30000,"message":"server error","data":"cluster emptied is not found!"}`)
 		case r.FormValue("serviceName") == "broken":
 			_, _ = fmt.Fprint(w, `{"code":30001,"message":"broken"}`)
 		default:
@@ -75,9 +84,16 @@ func TestAdmin(t *testing.T) {
 }
 
 func TestNewAdminErrors(t *testing.T) {
-	for _, addresses := range [][]string{nil, {"http://"}} {
-		if _, err := NewAdmin(AdminConfig{Addresses: addresses}); err == nil {
-			t.Errorf("%q: no error", addresses)
+	for _, c := range []struct {
+		addresses []string
+		want      string
+	}{
+		{nil, "guard: no address of Nacos"},
+		{[]string{"http://"}, `guard: address "http://" has no host; use host:port or a URL`},
+		{[]string{"nacos:8848", "nacos:port"}, `guard: address "http://nacos:port": parse "http://nacos:port": invalid port ":port" after host`},
+	} {
+		if _, err := NewAdmin(AdminConfig{Addresses: c.addresses}); err == nil || err.Error() != c.want {
+			t.Errorf("%q: got error %v, want %s", c.addresses, err, c.want)
 		}
 	}
 	a, err := NewAdmin(AdminConfig{Addresses: []string{"nacos:8848", "https://nacos/ctx/"}})

@@ -1,10 +1,9 @@
-// Package guard makes instances follow the traffic rules that carry no SDK, such
-// as those of a Java provider: it sets their enabled flag, weight and metadata
-// through the admin API of Nacos, whose values win over what the instances' own
-// clients send. `bluegreen registry guard` is this package as a process.
+// Package guard makes external instances follow the traffic rules. These are instances without the
+// SDK, such as those of a Java provider. The package sets their enabled flag, weight and metadata
+// through the admin API of Nacos. These values take precedence over those that the instances' own
+// clients send. `bluegreen registry guard` runs this package as a process.
 //
-// What is to be edited is the pure function [NewPlans]. A [Guard] is one colour of
-// one service; it reports to control as a process of that colour, so that barriers
-// wait for it. It knows nothing of what runs inside the instances: see
-// docs/registry.md for what is lost by that.
+// The pure function [NewPlans] calculates the edits. A [Guard] manages one colour of one service.
+// It reports to control like a process of that colour, so that release steps wait for it. It has no
+// information about the work inside the instances: docs/registry.md describes the consequences.
 package guard

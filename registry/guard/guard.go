@@ -4,49 +4,51 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// settleTime is how long after an edit the list may still show what was before.
+// settleTime is how long the list may still show the old values after an edit.
 const settleTime = 3 * time.Second
 
-// Registry is where the instances are; [Admin] is one. Its methods may be called
+// Registry gives access to the instances. [Admin] implements it. Its methods may be called
 // concurrently.
 type Registry interface {
-	// List returns all instances of a service, also the disabled ones.
+	// List returns all instances of a service, including disabled ones.
 	List(ctx context.Context, group, service string) ([]Instance, error)
-	// Edit sets what the edit says, and nothing else.
+	// Edit sets the values of the edit and nothing else.
 	Edit(ctx context.Context, group, service string, e Edit) error
 }
 
-// Config says what is guarded.
+// Config describes the external instances that a [Guard] manages.
 type Config struct {
-	Group   string   // of the names; "" is the default group
-	Records []string // the names that the service registers under; empty: its own
-	// ColorOf says whose an instance is; sdk.Neutral for nobody's.
+	Group   string   // group of the service names; "" is the default group
+	Records []string // names under which the service registers; empty: the service's own name
+	// ColorOf returns the colour of an instance, or sdk.Neutral if it has none.
 	ColorOf func(Instance) sdk.Color
-	// Poll is how often the list is read; 0 is one second. It bounds how long an
-	// instance that starts on a drained colour is visible.
+	// Poll is the interval at which the list is read; 0 means one second. An instance that starts
+	// on a drained colour is visible to callers for at most this time.
 	Poll time.Duration
-	// FullWeight is the weight of the larger share; 0 is [registry.FullWeight].
+	// FullWeight is the weight of the larger share; 0 means [registry.FullWeight].
 	FullWeight int
-	// AllowNeutral lets the process converge although there are instances without
-	// a colour, which no drain reaches.
+	// AllowNeutral lets the process converge although there are instances without a colour. These
+	// instances cannot be drained.
 	AllowNeutral bool
-	// Edited, if set, is told of each edit that was made.
+	// Edited, if set, is called after each edit.
 	Edited func(record string, e Edit)
-	// Jitter replaces the random delay before the edits that follow a change of the
-	// rules; it gets the bound in force. It is for tests.
+	// Jitter replaces the random delay before the edits that follow a change of the rules. Its
+	// argument is the current limit of the delay. It is for tests.
 	Jitter func(limit time.Duration) time.Duration
 }
 
-// Guard keeps the instances of one colour of one service at what the rules say.
-// All methods may be called concurrently.
+// Guard keeps the external instances of one colour of one service in the state that the rules
+// require. All methods may be called concurrently.
 type Guard struct {
 	client *sdk.Client
 	id     sdk.Identity
@@ -59,27 +61,28 @@ type Guard struct {
 	done   chan struct{}
 	unsub  func()
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the following fields
 	applied registry.State
-	open    []string // what is not as applied says
+	open    []string // reasons why the instances differ from applied
 	writes  int64
 
-	targets map[string]*target // by record and address; owned by the loop
+	weighted atomic.Bool // the weights follow the rules, even while no channel is active
+
+	targets map[string]*target // by record and address; used only by the loop
 	held    map[string]bool    // by record and address
-	warned  map[string]bool    // addresses without a colour that were told of
+	warned  map[string]bool    // addresses without a colour for which a warning was logged
 }
 
-// target is one instance, as this process has set it.
+// target is the state that this process has set for one instance.
 type target struct {
 	sent     Edit
-	at       time.Time // of the edit
-	repaired bool      // somebody's change was answered with an edit that did not help
-	takenOut bool      // somebody has disabled it
+	at       time.Time // time of the edit
+	repaired bool      // another client changed the instance again after a repair
+	takenOut bool      // another client has disabled the instance
 }
 
-// Start starts guarding the instances of the client's service and colour, until
-// the client's Shutdown. They stay as they are then. Nothing is edited before
-// rules were read.
+// Start manages the instances of the client's service and colour until the client's Shutdown. They
+// keep their state after that. Start makes no edits before the rules have been read.
 func Start(client *sdk.Client, reg Registry, cfg Config) *Guard {
 	id := client.Identity()
 	if len(cfg.Records) == 0 {
@@ -106,15 +109,14 @@ func Start(client *sdk.Client, reg Registry, cfg Config) *Guard {
 	return g
 }
 
-// Writes returns how many edits were sent.
+// Writes returns the number of edits that were sent.
 func (g *Guard) Writes() int64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.writes
 }
 
-// Shutdown ends guarding and waits for what is being edited. The instances stay
-// as they are.
+// Shutdown stops the guard and waits for the current edit. The instances keep their state.
 func (g *Guard) Shutdown(ctx context.Context) error {
 	g.unsub()
 	g.cancel()
@@ -133,9 +135,8 @@ func (g *Guard) poke() {
 	}
 }
 
-// loop is the one goroutine that edits. A change of the rules is followed after
-// one random delay for all instances: edits that come together are pushed
-// together.
+// loop runs the only goroutine that edits. After a change of the rules it waits one random delay
+// for all instances. Nacos then sends the edits to callers in one push.
 func (g *Guard) loop(ctx context.Context) {
 	defer close(g.done)
 	tick := time.NewTicker(g.cfg.Poll)
@@ -150,7 +151,7 @@ func (g *Guard) loop(ctx context.Context) {
 		case <-g.wake:
 			if want, _ := g.wanted(); !pending && want != g.appliedState() {
 				pending = true
-				due.Reset(g.cfg.Jitter(g.client.Rules().Jitter(g.client.Identity().Service)))
+				due.Reset(g.cfg.Jitter(g.delayLimit(want)))
 			}
 			continue
 		case <-tick.C:
@@ -161,12 +162,41 @@ func (g *Guard) loop(ctx context.Context) {
 	}
 }
 
-// wanted is what the instances should say now; ok is false while no rules were
-// read, and everything stays as it is.
+// wanted returns the state that the instances should have now. ok is false if no rules have been
+// read. In this case the instances must not be changed.
 func (g *Guard) wanted() (want registry.State, ok bool) {
 	rules := g.client.Rules()
 	origin := rules.Origin()
-	return registry.Wanted(rules, g.id, g.cfg.FullWeight), origin == sdk.FromSource || origin == sdk.FromFile
+	want = registry.Wanted(rules, g.id, g.cfg.FullWeight)
+	if want.Weight == 0 && g.weighted.Load() {
+		want.Weight, want.MetaWeight = g.cfg.FullWeight, g.cfg.FullWeight
+	}
+	return want, origin == sdk.FromSource || origin == sdk.FromFile
+}
+
+// firstWeights limits the random delay before the first weights are set. Until a caller knows the
+// weights of all instances, it sends all calls to those whose weights it knows.
+const firstWeights = 200 * time.Millisecond
+
+// delayLimit returns the upper limit of the random delay before the next edits.
+func (g *Guard) delayLimit(want registry.State) time.Duration {
+	limit := g.client.Rules().Jitter(g.id.Service)
+	if want.Weight > 0 && !g.weighted.Load() {
+		return min(limit, firstWeights)
+	}
+	return limit
+}
+
+// weigh adds the weights to the wanted state if one of the listed instances already has a weight
+// from the rules. Weights stay set, and also apply to instances that start later.
+func (g *Guard) weigh(want registry.State, lists [][]Instance) registry.State {
+	if want.Weight == 0 && slices.ContainsFunc(slices.Concat(lists...), Instance.isWeighted) {
+		want.Weight, want.MetaWeight = g.cfg.FullWeight, g.cfg.FullWeight
+	}
+	if want.Weight > 0 {
+		g.weighted.Store(true)
+	}
+	return want
 }
 
 func (g *Guard) appliedState() registry.State {
@@ -175,9 +205,9 @@ func (g *Guard) appliedState() registry.State {
 	return g.applied
 }
 
-// round looks at every record and edits what is not as it should be. follow is
-// false while the delay after a change of the rules runs: then only instances
-// that are new, or were changed by others, are edited, and by the rules before.
+// round reads every record and edits the instances that differ from the wanted state. follow is
+// false during the random delay after a change of the rules. In this case round edits only
+// instances that are new or that another client has changed, and applies the previous rules.
 func (g *Guard) round(ctx context.Context, follow bool) {
 	want, ok := g.wanted()
 	if !ok {
@@ -185,7 +215,7 @@ func (g *Guard) round(ctx context.Context, follow bool) {
 	}
 	if !follow {
 		if want = g.appliedState(); !want.Governed {
-			return // nothing was followed yet
+			return // no rules have been applied yet
 		}
 	}
 	lists := make([][]Instance, len(g.cfg.Records))
@@ -201,6 +231,7 @@ func (g *Guard) round(ctx context.Context, follow bool) {
 		}
 		lists[n] = list
 	}
+	want = g.weigh(want, lists)
 	var open []string
 	own := 0
 	seen := map[string]bool{}
@@ -213,26 +244,33 @@ func (g *Guard) round(ctx context.Context, follow bool) {
 				open = append(open, "guard: "+found+" "+s.Instance.Address())
 			}
 		}
+		for _, address := range plan.Uncoloured {
+			seen[address] = true
+		}
 		open = append(open, g.uncoloured(plan)...)
 	}
-	for key := range g.targets {
-		if !seen[key] {
-			delete(g.held, key)
-			delete(g.targets, key) // who comes back is new: Nacos may have forgotten
-		}
-	}
+	g.forget(seen)
 	if own == 0 && want.Enabled {
 		open = append(open, "guard: no "+g.id.Color.String()+" instance")
 	}
 	g.finish(want, open)
 }
 
-// step brings one instance to what the plan says, and returns what is still open.
+// forget deletes the state of all instances whose keys are not in seen. An instance that returns
+// counts as new, because Nacos may have deleted the edit.
+func (g *Guard) forget(seen map[string]bool) {
+	maps.DeleteFunc(g.targets, func(key string, _ *target) bool { return !seen[key] })
+	maps.DeleteFunc(g.held, func(key string, _ bool) bool { return !seen[key] })
+	maps.DeleteFunc(g.warned, func(address string, _ bool) bool { return !seen[address] })
+}
+
+// step edits one instance according to the plan if necessary. It returns the reason why the
+// instance is not yet up to date, or "".
 func (g *Guard) step(ctx context.Context, record string, s Step) (open string) {
 	key := record + " " + s.Instance.Address()
 	t := g.targets[key]
 	if t != nil {
-		t.takenOut = t.takenOut && !s.Instance.Enabled // whoever disabled it enables it again
+		t.takenOut = t.takenOut && !s.Instance.Enabled // the client that disabled it must enable it again
 		s.Edit.Enabled = s.Edit.Enabled && !t.takenOut
 	}
 	if g.hold(key, s.Held) {
@@ -251,7 +289,7 @@ func (g *Guard) step(ctx context.Context, record string, s Step) (open string) {
 			return "pending"
 		}
 		if t.sent.Enabled && !s.Instance.Enabled {
-			g.log.Warn("bluegreen: guarded instance was disabled by somebody else", "record", record, "instance", s.Instance.Address())
+			g.log.Warn("bluegreen: an external instance was disabled by another client", "record", record, "instance", s.Instance.Address())
 			t.takenOut = true
 			return takenOutText
 		}
@@ -262,9 +300,9 @@ func (g *Guard) step(ctx context.Context, record string, s Step) (open string) {
 	return g.write(ctx, record, s.Edit, t)
 }
 
-const takenOutText = "taken out by somebody else:"
+const takenOutText = "disabled by another client:"
 
-// hold notes whether an instance is held, and returns it.
+// hold stores whether an instance is held, and returns held.
 func (g *Guard) hold(key string, held bool) bool {
 	if held && !g.held[key] {
 		g.log.Error("bluegreen: guard does not disable: the other colour has no live instance", "service", g.id.Service, "color", g.id.Color, "instance", key)
@@ -295,7 +333,7 @@ func (g *Guard) write(ctx context.Context, record string, e Edit, before *target
 	return "pending"
 }
 
-// uncoloured tells of instances without a colour, each once.
+// uncoloured logs a warning for each instance without a colour, once.
 func (g *Guard) uncoloured(p Plan) (open []string) {
 	for _, address := range p.Uncoloured {
 		if !g.warned[address] {

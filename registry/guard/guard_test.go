@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,17 +14,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"go.uber.org/goleak"
-
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m, goleak.IgnoreCurrent()) // what nacos-sdk-go starts when it is linked
-}
+func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-// fake is a registry: what owners register, and edits above it.
+// fake is a registry with the instances that their owners register, and edits that override them.
 type fake struct {
 	mu     sync.Mutex
 	owners map[string]Instance // by address
@@ -68,7 +66,7 @@ func (f *fake) set(change func(*fake)) {
 	change(f)
 }
 
-// java is an instance as its own client registers it.
+// java returns an instance as its own client registers it.
 func java(ip, side string) Instance {
 	return Instance{IP: ip, Port: 20880, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Metadata: map[string]string{"side": side}}
 }
@@ -78,13 +76,14 @@ func bySide(i Instance) sdk.Color {
 	return c
 }
 
-// bench is a guard of blue, under synctest.
+// bench is a guard of blue in a synctest bubble.
 type bench struct {
 	t      *testing.T
 	fake   *fake
 	source *sdk.MemorySource
 	client *sdk.Client
 	guard  *Guard
+	log    bytes.Buffer
 	rev    int64
 }
 
@@ -106,7 +105,7 @@ func inBubble(t *testing.T, list []Instance, first *sdk.Channel, test func(*benc
 			b.source.SetError(errors.New("down"))
 		}
 		b.client, err = sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue}, b.source,
-			sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
+			sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.NewTextHandler(&b.log, nil))))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -159,7 +158,16 @@ func (b *bench) want(what string, writes ...string) {
 	}
 }
 
-// blind checks what the process reports as not followed.
+// logged checks how many records since the last call contain text.
+func (b *bench) logged(what, text string, want int) {
+	b.t.Helper()
+	if got := bytes.Count(b.log.Bytes(), []byte(text)); got != want {
+		b.t.Errorf("%s: %d records with %q, want %d:\n%s", what, got, text, want, b.log.String())
+	}
+	b.log.Reset()
+}
+
+// blind checks which colours and instances the process reports as not converged.
 func (b *bench) blind(what string, want ...string) {
 	b.t.Helper()
 	s := b.client.State()
@@ -234,7 +242,7 @@ func TestNewPlans(t *testing.T) {
 	}
 }
 
-// An interface that only one colour offers is drained with it.
+// An interface that only one colour offers is drained together with this colour.
 func TestInterfaceOfOneColor(t *testing.T) {
 	for _, p := range NewPlans(out, sdk.Identity{Service: "order", Color: sdk.Blue}, [][]Instance{pair[:1], pair}, bySide) {
 		if len(p.Steps) != 1 || p.Steps[0].Held {
@@ -282,7 +290,7 @@ func TestNothingBeforeRules(t *testing.T) {
 	inBubble(t, pair, nil, func(b *bench) {
 		b.after(time.Hour)
 		b.want("without rules")
-		b.publish(drained()) // pushed, and cannot be read yet
+		b.publish(drained()) // pushed, but the source cannot be read yet
 		b.source.SetError(nil)
 		b.after(time.Minute)
 		b.want("with rules", "10.0.0.1:20880 false 1")
@@ -335,7 +343,7 @@ func TestWhatOthersChange(t *testing.T) {
 		change(func(e *Edit) { e.Enabled = false })
 		b.after(time.Minute)
 		b.want("who was taken out stays out")
-		b.blind("taken out", "guard: taken out by somebody else: "+at)
+		b.blind("taken out", "guard: disabled by another client: "+at)
 		b.publish(split(1, 4, sdk.Full, sdk.Full))
 		b.after(time.Minute)
 		b.want("also when rules change", at+" false 25")
@@ -346,7 +354,7 @@ func TestWhatOthersChange(t *testing.T) {
 	})
 }
 
-// Somebody who edits again and again is not fought.
+// If another client edits an instance repeatedly, the guard repairs it only once.
 func TestOverridden(t *testing.T) {
 	at := pair[0].Address()
 	inBubble(t, pair, serving(), func(b *bench) {
@@ -385,6 +393,34 @@ func TestInstancesThatAreMissingOrNobodys(t *testing.T) {
 		b.blind("", "guard: no blue instance", "guard: no colour 10.0.0.3:20880")
 		b.want("nobody's instance is left alone")
 	})
+}
+
+// After an instance has left, the guard keeps no state about its address, and logs the problems of
+// the next instance there.
+func TestForgetsInstancesThatHaveLeft(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		is   Instance
+		text string
+	}{
+		{"held from the start", java("10.0.0.1", "blue"), "guard does not disable"},
+		{"without a colour", java("10.0.0.3", ""), "an instance has no colour"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			inBubble(t, []Instance{c.is}, drained(), func(b *bench) {
+				b.after(time.Minute)
+				b.logged("at the start", c.text, 1)
+				b.fake.set(func(f *fake) { delete(f.owners, c.is.Address()) })
+				b.after(time.Minute)
+				if g := b.guard; len(g.targets)+len(g.held)+len(g.warned) > 0 {
+					t.Errorf("kept targets %v, held %v, warned %v; want none", g.targets, g.held, g.warned)
+				}
+				b.fake.set(func(f *fake) { f.owners[c.is.Address()] = c.is })
+				b.after(time.Minute)
+				b.logged("the next instance at the address", c.text, 1)
+			})
+		})
+	}
 }
 
 func TestShutdownLeavesThemAsTheyAre(t *testing.T) {

@@ -10,13 +10,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// KeyGuard is the metadata key that marks a guarded instance. Its value is what
-// the instance said before: weight and enabled, as in "1/true".
+// KeyGuard is the metadata key that marks a managed external instance. Its value contains the
+// previous weight and enabled flag, as in "1/true".
 const KeyGuard = "bg.guard"
 
-const keyWeight = "weight" // dubbo's
+const keyWeight = "weight" // Dubbo's key
 
-// Instance is one instance as the admin API lists it, also a disabled one.
+// Instance is one instance in a list of the admin API, which also contains disabled ones.
 type Instance struct {
 	IP       string            `json:"ip"`
 	Port     int               `json:"port"`
@@ -27,11 +27,11 @@ type Instance struct {
 	Metadata map[string]string `json:"metadata"`
 }
 
-// Address is ip:port.
+// Address returns ip:port.
 func (i Instance) Address() string { return net.JoinHostPort(i.IP, strconv.Itoa(i.Port)) }
 
-// Edit is what is to be set at one instance. Nacos keeps it above what the
-// instance's client says of enabled and weight, and merges the metadata key by key.
+// Edit contains the values to set for one instance. Nacos prefers the enabled flag and weight of an
+// edit to those of the instance's client, and merges the metadata key by key.
 type Edit struct {
 	IP, Cluster string
 	Port        int
@@ -40,15 +40,15 @@ type Edit struct {
 	Metadata    map[string]string
 }
 
-// Address is ip:port.
+// Address returns ip:port.
 func (e Edit) Address() string { return net.JoinHostPort(e.IP, strconv.Itoa(e.Port)) }
 
-// equal reports whether two edits set the same.
+// equal reports whether two edits set the same values.
 func (e Edit) equal(o Edit) bool {
 	return e.Enabled == o.Enabled && e.Weight == o.Weight && maps.Equal(e.Metadata, o.Metadata)
 }
 
-// shown reports whether the instance is as the edit has it.
+// shown reports whether the instance has the values of the edit.
 func (e Edit) shown(i Instance) bool {
 	for k, v := range e.Metadata {
 		if i.Metadata[k] != v {
@@ -58,24 +58,25 @@ func (e Edit) shown(i Instance) bool {
 	return i.Enabled == e.Enabled && i.Weight == e.Weight
 }
 
-// Step is what a plan says of one instance of the colour.
+// Step is the part of a plan for one instance of the colour.
 type Step struct {
 	Instance Instance
-	Edit     Edit // what it should be
-	Held     bool // not to be disabled: the other colour has no live instance
+	Edit     Edit // the required state
+	Held     bool // must stay enabled: the other colour has no live instance
 }
 
-// Plan says what the instances of one service name should be.
+// Plan contains the required state of the instances under one service name.
 type Plan struct {
 	Steps      []Step   // the instances of the colour
 	Uncoloured []string // addresses of instances without a colour
 }
 
-// NewPlans says what the instances of the process's colour should be, given all that are
-// listed under each of the service's names. It never disables the last colour: while no
-// enabled and healthy instance of the other colour is listed under any name, what would be
-// disabled is held. An instance that somebody had disabled before it was guarded
-// stays disabled.
+// NewPlans returns one plan for each name of the service. lists contains all instances under each
+// name.
+//
+// NewPlans never disables the last live colour: while no list contains an enabled and healthy
+// instance of the other colour, instances that would be disabled are held. An instance that was
+// already disabled when the guard first edited it stays disabled.
 func NewPlans(want registry.State, id sdk.Identity, lists [][]Instance, colorOf func(Instance) sdk.Color) []Plan {
 	plans := make([]Plan, len(lists))
 	otherLives := false
@@ -107,17 +108,27 @@ func edit(want registry.State, id sdk.Identity, i Instance) Edit {
 		before = strconv.FormatFloat(i.Weight, 'g', -1, 64) + "/" + strconv.FormatBool(i.Enabled)
 	}
 	_, enabled := parseBefore(before)
-	return Edit{
-		IP: i.IP, Port: i.Port, Cluster: i.Cluster, Enabled: want.Enabled && enabled, Weight: float64(want.Weight),
+	e := Edit{
+		IP: i.IP, Port: i.Port, Cluster: i.Cluster, Enabled: want.Enabled && enabled, Weight: i.Weight,
 		Metadata: map[string]string{
-			KeyGuard: before, keyWeight: strconv.Itoa(want.MetaWeight),
-			registry.KeyService: id.Service, registry.KeyColor: id.Color.String(), registry.KeyProto: registry.Proto,
+			KeyGuard: before, registry.KeyService: id.Service, registry.KeyColor: id.Color.String(), registry.KeyProto: registry.Proto,
 		},
 	}
+	if want.Weight > 0 {
+		e.Weight, e.Metadata[keyWeight] = float64(want.Weight), strconv.Itoa(want.MetaWeight)
+	}
+	return e
 }
 
-// parseBefore reads what an instance said before it was guarded; what cannot be
-// read is an instance as Nacos makes one.
+// isWeighted reports whether an instance with a colour has another weight than the one it
+// registered with.
+func (i Instance) isWeighted() bool {
+	before, _ := parseBefore(i.Metadata[KeyGuard])
+	return i.Metadata[registry.KeyColor] != "" && i.Enabled && i.Weight > 1 && i.Weight != before
+}
+
+// parseBefore parses the value of [KeyGuard]. For an invalid value it returns Nacos' defaults,
+// weight 1 and enabled.
 func parseBefore(text string) (weight float64, enabled bool) {
 	w, e, _ := strings.Cut(text, "/")
 	weight, err := strconv.ParseFloat(w, 64)
@@ -128,9 +139,9 @@ func parseBefore(text string) (weight float64, enabled bool) {
 	return weight, enabled || err != nil
 }
 
-// Release returns the edits that hand guarded instances back: enabled and weight
-// as they were, and none of our metadata. Nacos goes on preferring the two values
-// to the clients' until the instance has been away for a minute.
+// Release returns the edits that restore managed instances: the original enabled flag and weight,
+// and no metadata of the SDK. Nacos prefers these two values to those of the instances' clients
+// until an instance has been gone for one minute.
 func Release(list []Instance) []Edit {
 	var edits []Edit
 	for _, i := range list {

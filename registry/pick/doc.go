@@ -1,11 +1,9 @@
-// Package pick is the caller's side of services that register in Nacos by hand:
-// it watches a service and picks, for each call, an instance of the colour that
-// the call's request was decided for.
+// Package pick provides discovery for callers of services that are not called through dubbo-go. It
+// watches a service in Nacos, and picks an instance of the decided colour for each call.
 //
-// HTTP callers take [Service.Transport]: the host of a URL is then the service.
-// Others, such as gRPC callers with a connection per instance, take
-// [Service.Begin] and [Call.Pick], and send what [tracing.Trail.Text] says under
-// the key [tracing.Key].
+// HTTP callers use [Service.Transport], with the name of the service as the host in the URL. Other
+// callers, such as gRPC callers with one connection per instance, use [Service.Begin] and
+// [Call.Pick], and send the result of [tracing.Trail.Text] under the key [tracing.Key].
 //
-// Callers with dubbo-go need nothing of this package: package rpc does it.
+// Callers with dubbo-go do not need this package: package rpc does the same for them.
 package pick

@@ -20,8 +20,8 @@ var (
 	naming naming_client.INamingClient // made with clients.NewNamingClient
 )
 
-// An HTTP caller names the service where the host stands; each request goes to an
-// instance of its colour, with its decisions.
+// An HTTP caller uses the name of the service as the host. Each request goes to an instance of its
+// colour, together with its decisions.
 func ExampleService_Transport() {
 	stock, err := pick.Open(tracer, registry.Decorate(naming, tracer.Client()), "", "stock")
 	if err != nil {
@@ -40,7 +40,7 @@ func ExampleService_Transport() {
 	fmt.Println(res.Status)
 }
 
-// Any other protocol asks for an instance itself, and sends the text along.
+// Callers with another protocol pick an instance themselves, and send the text with the decisions.
 func ExampleService_Begin() {
 	stock, err := pick.Open(tracer, registry.Decorate(naming, tracer.Client()), "", "stock")
 	if err != nil {

@@ -14,20 +14,20 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 	"go.uber.org/goleak"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m, goleak.IgnoreCurrent()) // what nacos-sdk-go starts when it is linked
+	goleak.VerifyTestMain(m, goleak.IgnoreCurrent()) // ignores the goroutines that nacos-sdk-go starts when it is linked
 }
 
 // fake is a registry with one service.
@@ -54,6 +54,10 @@ func (f *fake) SelectAllInstances(vo.SelectAllInstancesParam) ([]model.Instance,
 	return f.list, nil
 }
 
+func (f *fake) GetService(p vo.GetServiceParam) (model.Service, error) {
+	return model.Service{Name: p.ServiceName}, nil
+}
+
 func instance(ip string, port uint64, color string, weight float64) model.Instance {
 	in := model.Instance{Ip: ip, Port: port, Enable: true, Healthy: true, Weight: weight, Metadata: map[string]string{}}
 	if color != "" {
@@ -62,7 +66,7 @@ func instance(ip string, port uint64, color string, weight float64) model.Instan
 	return in
 }
 
-// setup makes a caller of service order.
+// setup returns a service order, as its caller sees it, and the caller's client.
 func setup(t *testing.T, f *fake, channels ...*sdk.Channel) (*Service, *sdk.Client) {
 	t.Helper()
 	source, err := sdk.NewMemorySource(channels...)
@@ -138,7 +142,7 @@ func TestPick(t *testing.T) {
 	}
 }
 
-// A request stays on its colour: its calls, and the attempts of one call.
+// All calls of a request stay on its colour, and so do the attempts of one call.
 func TestPickIsSticky(t *testing.T) {
 	f := &fake{list: []model.Instance{
 		instance("blue", 1, "blue", 100), instance("blue", 2, "blue", 100), instance("green", 1, "green", 100), instance("green", 2, "green", 100),
@@ -223,7 +227,8 @@ func TestDraw(t *testing.T) {
 	}
 }
 
-// serve starts a server of a colour that answers its name and what it was sent.
+// serve starts a server of a colour. Its response contains the colour, the host and the received
+// decisions.
 func serve(t *testing.T, color string) model.Instance {
 	t.Helper()
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -288,7 +293,7 @@ func TestReportsWhatItDoesNotSee(t *testing.T) {
 	}
 }
 
-// Control learns of instances without a colour from those who call them.
+// Callers report instances without a colour to control.
 func TestReportsWhoHasNoColor(t *testing.T) {
 	f := &fake{list: []model.Instance{instance("10.0.0.1", 80, "", 100), instance("10.0.0.2", 80, "green", 100)}}
 	_, client := setup(t, f, checkout(1, 1))
@@ -296,25 +301,9 @@ func TestReportsWhoHasNoColor(t *testing.T) {
 	sees := func(want []sdk.Sighting) func() bool {
 		return func() bool { return slices.Equal(client.State().Uncoloured, want) }
 	}
-	eventually(t, "one without a colour is reported", sees(want))
+	eventually.True(t, "one without a colour is reported", sees(want))
 	f.push([]model.Instance{instance("10.0.0.1", 80, "", 100)}, nil)
-	eventually(t, "it is also when it is alone", sees(want))
+	eventually.True(t, "it is also when it is alone", sees(want))
 	f.push([]model.Instance{instance("10.0.0.1", 80, "blue", 100)}, nil)
-	eventually(t, "it has a colour now", sees(nil))
-}
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	const limit = 2 * time.Minute
-	deadline := time.NewTimer(limit)
-	defer deadline.Stop()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline.C:
-			t.Fatalf("not within %v: %s", limit, what)
-		}
-	}
+	eventually.True(t, "it has a colour now", sees(nil))
 }

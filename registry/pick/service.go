@@ -11,23 +11,23 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/route"
-	"github.com/bluegreen-go/bluegreen/internal/view"
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 var (
-	// ErrNoInstance is returned by [Call.Pick] while nobody offers the service.
+	// ErrNoInstance is returned by [Call.Pick] if the service has no instance.
 	ErrNoInstance = errors.New("no instance")
-	// ErrEmptyColor is returned by [Call.Pick] when the decided colour has no live
-	// instance and the channel says whenEmpty: fail. The error around it names
-	// service, channel, colour and revision.
+	// ErrEmptyColor is returned by [Call.Pick] if the decided colour has no live instance and the
+	// channel has whenEmpty: fail. The wrapping error contains the service, channel, colour and
+	// revision.
 	ErrEmptyColor = errors.New("no live instance of the colour")
 )
 
-// Service is one service as this process sees it. All methods may be called
+// Service is one service with the instances that this process sees. All methods may be called
 // concurrently.
 type Service struct {
 	name   string
@@ -36,13 +36,14 @@ type Service struct {
 	calls  route.Starter
 }
 
-// Open watches a service of Nacos, in the default group if group is empty, until
-// the client's Shutdown. Whether the process sees every registered colour of it
-// belongs to what the process's report says. naming is the result of
-// registry.Follow, or of registry.Decorate in a process that offers nothing.
+// Open watches a service in Nacos until the client's Shutdown. An empty group is the default group.
+// The report of the process then includes whether it sees every registered colour of the service.
+//
+// naming is the result of registry.Follow, or of registry.Decorate in a process that registers
+// nothing.
 func Open(tracer *tracing.Tracer, naming *registry.Naming, group, name string) (*Service, error) {
 	s := &Service{name: name, tracer: tracer}
-	param := &vo.SubscribeParam{ServiceName: name, GroupName: group, SubscribeCallback: s.told}
+	param := &vo.SubscribeParam{ServiceName: name, GroupName: group, SubscribeCallback: s.setInstances}
 	if err := naming.Subscribe(param); err != nil {
 		return nil, fmt.Errorf("bluegreen: watch %s: %w", name, err)
 	}
@@ -55,7 +56,7 @@ func Open(tracer *tracing.Tracer, naming *registry.Naming, group, name string) (
 	return s, nil
 }
 
-// part is the service as a part of the process that follows the rules.
+// part makes the service a part of the process that follows the rules.
 type part struct{ *Service }
 
 var _ sdk.Observer = part{}
@@ -75,8 +76,8 @@ func address(in *model.Instance) string {
 	return net.JoinHostPort(in.Ip, strconv.FormatUint(in.Port, 10))
 }
 
-// told takes a new list of instances.
-func (s *Service) told(list []model.Instance, err error) {
+// setInstances replaces the list of instances. It is the callback of the subscription.
+func (s *Service) setInstances(list []model.Instance, err error) {
 	if err != nil {
 		return
 	}
@@ -92,7 +93,7 @@ func (s *Service) told(list []model.Instance, err error) {
 }
 
 func (s *Service) classify(in *model.Instance) view.Class {
-	color, _ := sdk.ParseColor(in.Metadata[registry.KeyColor]) // an unknown colour is none
+	color, _ := sdk.ParseColor(in.Metadata[registry.KeyColor]) // an unknown colour counts as neutral
 	name := in.Metadata[registry.KeyService]
 	if name == "" {
 		name = s.name
@@ -100,16 +101,15 @@ func (s *Service) classify(in *model.Instance) view.Class {
 	return view.Class{Service: name, Color: color, Lane: in.Metadata[registry.KeyLane]}
 }
 
-// Call is one logical call, over all its attempts. All methods may be called
-// concurrently.
+// Call is one call with all its attempts. All methods may be called concurrently.
 type Call struct {
 	service *Service
-	call    *route.Call // nil: nothing is coloured
+	call    *route.Call // nil: no decisions are necessary
 }
 
-// Begin begins a call of the request that ctx belongs to; without one, the call
-// is a request of its own and is decided here. The returned context holds the
-// request's trail and is the one to send with. Who begins a call ends it.
+// Begin starts a call of the request in ctx. If ctx has no request, the call is a new request, and
+// Begin decides it. Send the call with the returned context, which contains the trail of the
+// request. The caller must end the call with End.
 func (s *Service) Begin(ctx context.Context) (context.Context, *Call) {
 	s.tracer.Wait(ctx)
 	ctx, trail := s.tracer.Start(ctx, nil)
@@ -120,19 +120,19 @@ func (s *Service) Begin(ctx context.Context) (context.Context, *Call) {
 	return ctx, c
 }
 
-// End ends the call: it counts as under way no more.
+// End ends the call. It no longer counts as in flight.
 func (c *Call) End() {
 	if c.call != nil {
 		c.call.End()
 	}
 }
 
-// Pick returns an instance for one attempt: one of the decided colour, by chance
-// and in proportion to the weights. A further attempt of the same call stays with
-// the colour. The instance's metadata must not be changed.
+// Pick returns an instance of the decided colour for one attempt, at random in proportion to the
+// weights. Further attempts of the same call stay on the colour. The caller must not modify the
+// instance's metadata.
 //
-// The text that travels is complete only after Pick, which may decide a channel
-// that nobody decided before.
+// Pick may decide a channel for which the request has no decision yet. The text to send is
+// therefore complete only after Pick.
 func (c *Call) Pick() (model.Instance, error) {
 	s := c.service
 	instances := s.list.Baseline(s.list.All(), s.classify)
@@ -149,7 +149,8 @@ func (c *Call) Pick() (model.Instance, error) {
 	return model.Instance{}, fmt.Errorf("bluegreen: service %s: %w", s.name, ErrNoInstance)
 }
 
-// draw picks in proportion to the weights, evenly if they are all 0; at is in [0,1).
+// draw picks an instance in proportion to the weights, or evenly if all are 0. at is a random
+// number in [0,1).
 func draw(instances []*model.Instance, at float64) *model.Instance {
 	if len(instances) == 0 {
 		return nil

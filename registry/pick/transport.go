@@ -9,12 +9,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Transport returns a transport that sends each request to an instance of the
-// service, whatever the host of its URL (which stays what the server is told), and
-// the request's decisions along with it, as [tracing.Tracer.Transport] does. A nil
-// base is [http.DefaultTransport]; for https its TLS configuration needs a
-// ServerName. A request that fails is not tried again. [tracing.WithMesh] is asked about
-// the host of the URL, not about the instance.
+// Transport returns a transport that sends each request to an instance of the service, together
+// with the request's decisions like [tracing.Tracer.Transport]. The host of the URL does not select
+// the server, but the server still receives it as the Host header. A failed request is not retried.
+//
+// A nil base means [http.DefaultTransport]. For https, the TLS configuration of base needs a
+// ServerName. [tracing.WithMesh] receives the host of the URL, not the address of the instance.
 func (s *Service) Transport(base http.RoundTripper, opts ...tracing.TransportOption) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport
@@ -27,15 +27,15 @@ type transport struct {
 	next    http.RoundTripper
 }
 
-// RoundTrip implements [http.RoundTripper]. The call is over when the answer was
-// read or closed.
+// RoundTrip implements [http.RoundTripper]. The call ends when the response body is read to its end
+// or closed.
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, call := t.service.Begin(r.Context())
 	in, err := call.Pick()
 	if err != nil {
 		call.End()
 		if r.Body != nil {
-			_ = r.Body.Close() // as a RoundTripper must
+			_ = r.Body.Close() // required of a RoundTripper
 		}
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return res, nil
 }
 
-// CloseIdleConnections closes those of the base transport.
+// CloseIdleConnections closes the idle connections of the base transport.
 func (t *transport) CloseIdleConnections() { closeIdle(t.next) }
 
 func closeIdle(rt http.RoundTripper) {
@@ -61,11 +61,11 @@ func closeIdle(rt http.RoundTripper) {
 	}
 }
 
-// addressKey is the context's key for the address of the instance that was picked.
+// addressKey is the context key for the address of the picked instance.
 type addressKey struct{}
 
-// redirect sends a request to the instance that was picked for it. It is below what
-// has to know the service by its name.
+// redirect sends a request to the picked instance. It is the innermost transport, because the other
+// ones need the host name of the service.
 type redirect struct{ base http.RoundTripper }
 
 // RoundTrip implements [http.RoundTripper].
@@ -78,17 +78,17 @@ func (t *redirect) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.base.RoundTrip(r)
 }
 
-// CloseIdleConnections closes those of the base transport.
+// CloseIdleConnections closes the idle connections of the base transport.
 func (t *redirect) CloseIdleConnections() { closeIdle(t.base) }
 
-// body ends a call when the answer is over.
+// body ends a call when the response is over.
 type body struct {
 	io.ReadCloser
 	end func()
 }
 
-// endOnce wraps an answer's body; one that can be written to (an upgraded
-// connection) stays so.
+// endOnce wraps the body of a response. The result is still an io.Writer if the body is one (an
+// upgraded connection).
 func endOnce(b io.ReadCloser, c *Call) io.ReadCloser {
 	wrapped := &body{b, sync.OnceFunc(c.End)}
 	if w, ok := b.(io.Writer); ok {

@@ -11,8 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// The estate is told by the names of its services, not by the addresses of their
-// instances.
+// WithMesh receives the names of services, not the addresses of their instances.
 func TestTransportKnowsTheMeshByName(t *testing.T) {
 	f := &fake{list: []model.Instance{serve(t, "blue"), serve(t, "green")}}
 	s, _ := setup(t, f, checkout(0, 1))

@@ -1,6 +1,6 @@
-// Package dubbolog passes what dubbo-go logs on to slog. dubbo-go makes its logger
-// anew when a file or an instance is loaded, of the driver that the configuration
-// names: so this is a driver.
+// Package dubbolog forwards dubbo-go's log to slog. It is a logger driver of dubbo-go, because
+// dubbo-go creates a new logger, with the configured driver, whenever it loads a file or an
+// instance.
 package dubbolog
 
 import (
@@ -18,12 +18,13 @@ import (
 	gostlogger "github.com/dubbogo/gost/log/logger"
 )
 
-// Driver is what dubbo-go's configuration names: dubbo.logger.driver in a file,
-// [With] for an instance. The level there is not looked at: the handler's counts.
+// Driver is the name of the driver in dubbo-go's configuration: set dubbo.logger.driver in a file,
+// or use [With] for an instance. The driver ignores the level in that configuration; the level of
+// the slog handler applies.
 const Driver = "slog"
 
-// Register makes to the driver's target, and that of what dubbo-go logs already.
-// Call it before dubbo.Load or dubbo.NewInstance.
+// Register makes the given logger the target of the driver, and of everything that dubbo-go logs
+// from now on. Call it before dubbo.Load or dubbo.NewInstance.
 func Register(to *slog.Logger) {
 	b := bridge{to.Handler()}
 	extension.SetLogger(Driver, func(*common.URL) (logger.Logger, error) { return b, nil })
@@ -31,7 +32,7 @@ func Register(to *slog.Logger) {
 	gostlogger.SetLogger(b)
 }
 
-// With is the option of dubbo.WithLogger that chooses the driver.
+// With returns the option for dubbo.WithLogger that selects the driver.
 func With() logger.Option { return func(o *logger.Options) { o.Logger.Driver = Driver } }
 
 type bridge struct{ to slog.Handler }
@@ -52,8 +53,8 @@ func (b bridge) Errorf(format string, args ...any) { b.log(slog.LevelError, form
 // Fatalf ends the process, as dubbo-go's own drivers do.
 func (b bridge) Fatalf(format string, args ...any) { b.log(slog.LevelError, format, args); os.Exit(1) }
 
-// depth is how many calls lie between runtime.Callers and who logs: log, the
-// method, and gost's function of the same name.
+// depth is the number of stack frames between runtime.Callers and the code that logs: log, the
+// method of bridge, and the function of the same name in gost.
 const depth = 4
 
 func (b bridge) log(level slog.Level, format string, args []any) {

@@ -1,8 +1,8 @@
-// Package dubboyaml reads a dubbo-go configuration file for [rpc.Install], so that
-// programs that start dubbo-go by dubbo.Load need not say twice where their
-// registries are.
+// Package dubboyaml reads the registries for [rpc.Install] from a dubbo-go configuration file.
+// Programs that start dubbo-go with dubbo.Load do not have to configure them twice.
 //
-// What a configuration center adds is not seen. [rpc.Installed.Verify] tells.
+// The package does not see settings that a configuration center adds. [rpc.Installed.Verify]
+// reports the difference.
 package dubboyaml
 
 import (
@@ -20,10 +20,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/rpc"
 )
 
-// ErrNoNacos is returned for a configuration that names no Nacos registry.
+// ErrNoNacos is returned if the configuration contains no Nacos registry.
 var ErrNoNacos = errors.New("dubboyaml: the configuration names no Nacos registry")
 
-// entry is what counts of a registry in the file.
+// entry holds the relevant settings of a registry in the file.
 type entry struct {
 	Protocol  string            `yaml:"protocol"`
 	Address   string            `yaml:"address"`
@@ -34,13 +34,13 @@ type entry struct {
 	Params    map[string]string `yaml:"params"`
 }
 
-// Registries returns the Nacos registries of the configuration that dubbo.Load
-// would load with the same options: placeholders and profiles are resolved as it
-// does. They are in the order of their names. What the file cannot say, such as
-// TLS, the caller adds before Install.
+// Registries returns the Nacos registries of the configuration that dubbo.Load would load with the
+// same options. It resolves placeholders and profiles like dubbo.Load. The list is sorted by the
+// names of the registries. The caller adds settings that the file cannot contain, such as TLS,
+// before Install.
 func Registries(opts ...dubbo.LoaderConfOption) (list []rpc.Registry, err error) {
 	defer func() {
-		if p := recover(); p != nil { // dubbo-go panics for a file that is not there
+		if p := recover(); p != nil { // dubbo-go panics if the file does not exist
 			list, err = nil, fmt.Errorf("dubboyaml: %v", p)
 		}
 	}()

@@ -1,0 +1,174 @@
+// Package bluegreen lets a service take part in blue-green releases:
+//
+//	app, err := bluegreen.Start("seat") // before dubbo.NewInstance
+//	if err != nil {
+//		return err
+//	}
+//	// the service as it was
+//	return app.Serve(srv.Serve) // until SIGTERM; then everything stops in order
+//
+// The colour of the process comes from the environment variable BLUE_GREEN_COLOR. Nothing changes
+// for the callers of the service until a channel that contains it becomes active.
+//
+// A program links only the middleware that it uses. Each one needs a single line:
+//
+//	import _ "github.com/bluegreen-go/bluegreen/rpc"    // dubbo-go: providers and references
+//	err := app.ListenAndServe(server)                   // an HTTP entry, in place of server.ListenAndServe
+//	orders := rmq.Producer(app, producer)               // RocketMQ, package mq/rmq
+//	c, err := rmq.NewPushConsumer(app, options...)      // in place of rocketmq.NewPushConsumer
+//	err := cron.Add(app, "reprice", "0 * * * *", run)   // a timed job, package job/cron
+//	err := app.Metrics(otel.Meter("seat"))              // all metrics of the above
+//
+// These functions cover the usual cases. The packages sdk, tracing, registry, rpc, mq and job have
+// more settings.
+package bluegreen
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"go.opentelemetry.io/otel/metric"
+
+	"github.com/bluegreen-go/bluegreen/internal/meters"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// App represents this process in blue-green releases. Its methods may be called concurrently.
+type App struct {
+	client *sdk.Client
+	tracer *tracing.Tracer
+	rules  *connection
+	limit  time.Duration
+
+	ctx  context.Context // ends when the process stops; the cause is the reason if this is an error
+	fail context.CancelCauseFunc
+}
+
+// Start makes this process take part in blue-green releases as an instance of the service. Call it
+// before dubbo-go creates its first instance, server or client, and end the program with
+// [App.Serve].
+//
+// The identity comes from the environment, see [sdk.IdentityFromEnv]. Start looks for the address
+// of Nacos in this order: in the environment variables of [nacos.ConfigFromEnv], in [WithNacos],
+// and in the first Nacos registry to which dubbo-go connects. It does not wait until Nacos is
+// available.
+func Start(service string, opts ...Option) (*App, error) {
+	c, err := newConfig(service, opts)
+	if err != nil {
+		return nil, err
+	}
+	a := &App{rules: newConnection(), limit: c.limit}
+	a.ctx, a.fail = context.WithCancelCause(context.Background())
+	if err := a.follow(c); err != nil {
+		return nil, err
+	}
+	a.client.OnShutdown(sdk.StopJobs, "start", func(context.Context) error { a.fail(nil); return nil })
+	a.tracer = tracing.New(a.client)
+	meters.Of(a.client).Add(func(m metric.Meter) (metric.Registration, error) {
+		return tracing.RegisterMetrics(m, a.client, a.tracer.Counters())
+	})
+	for _, attachTo := range c.adapters() {
+		if err := attachTo(host{a}); err != nil {
+			return nil, errors.Join(fmt.Errorf("bluegreen: %w", err), a.Stop())
+		}
+	}
+	return a, nil
+}
+
+// follow creates the client that follows the rules.
+func (a *App) follow(c config) (err error) {
+	if c.source != nil {
+		a.client, err = sdk.NewClient(*c.identity, c.source, append([]sdk.Option{sdk.WithLastGoodFile("")}, c.client...)...)
+		return err
+	}
+	if isLocated(c.nacos) || len(c.adapters()) == 0 {
+		if err := a.rules.open(c.nacos); err != nil {
+			return fmt.Errorf("bluegreen: %w", err)
+		}
+	}
+	a.client, err = sdk.NewClient(*c.identity, a.rules, append([]sdk.Option{sdk.WithReporter(a.rules)}, c.client...)...)
+	if err != nil {
+		return errors.Join(err, a.rules.close(a.ctx))
+	}
+	a.rules.log = a.client.Logger()
+	a.client.OnShutdown(sdk.StopClients, "nacos", a.rules.close)
+	return nil
+}
+
+// MustStart is like [Start], but panics on an error, such as an invalid colour in the environment.
+// It is for programs that cannot run without blue-green releases.
+func MustStart(service string, opts ...Option) *App {
+	a, err := Start(service, opts...)
+	if err != nil {
+		panic(err) //nolint:forbidigo // as its name says
+	}
+	return a
+}
+
+// Client returns the client that follows the rules, for code that reads the rules itself.
+func (a *App) Client() *sdk.Client { return a.client }
+
+// Tracer returns the tracer, which starts requests and passes their decisions on.
+func (a *App) Tracer() *tracing.Tracer { return a.tracer }
+
+// Metrics exports all metrics of the process with a meter until the process stops. This includes
+// consumers and jobs that are created later.
+func (a *App) Metrics(meter metric.Meter) error { return meters.Of(a.client).Use(meter) }
+
+// OnNacos calls f in its own goroutine as soon as the configuration of the process's Nacos is known.
+// If f returns an error, the process stops.
+func (a *App) OnNacos(f func(nacos.Config) error) {
+	go func() {
+		select {
+		case <-a.rules.opened:
+		case <-a.ctx.Done():
+			return
+		}
+		if err := f(a.rules.config); err != nil {
+			a.fail(err)
+		}
+	}()
+}
+
+// Serve calls serve and then stops the process. The process stops when it receives SIGTERM or
+// SIGINT, when serve returns, or when it cannot take part in releases. Serve stops all parts in the
+// right order, like [sdk.Client.Shutdown], and returns all errors.
+//
+// Programs that only consume messages or run jobs pass nil.
+func (a *App) Serve(serve func() error) error {
+	if err := context.Cause(a.ctx); err != nil && !errors.Is(err, context.Canceled) {
+		return errors.Join(err, a.Stop())
+	}
+	alarm := time.AfterFunc(locatedWithin, a.alarmUnlessLocated)
+	defer alarm.Stop()
+	ctx, cancel := context.WithCancelCause(a.ctx)
+	defer cancel(nil)
+	if serve != nil {
+		go func() { cancel(serve()) }()
+	}
+	return a.client.Run(ctx, a.limit)
+}
+
+// locatedWithin is the time after the start of Serve within which a process must know the location
+// of its rules.
+const locatedWithin = 10 * time.Second
+
+// alarmUnlessLocated logs an error if the process follows no rules because it has no Nacos.
+func (a *App) alarmUnlessLocated() {
+	if a.client.Links().Source.Location == "" && a.client.Source() == sdk.Source(a.rules) {
+		a.client.Logger().Error("bluegreen: this process follows no rules, because dubbo-go has connected to no Nacos registry; say where the rules are",
+			"variable", nacos.EnvAddress)
+	}
+}
+
+// Stop stops all parts of the process in the right order. It is for programs that handle signals
+// themselves.
+func (a *App) Stop() error {
+	ctx, cancel := context.WithTimeout(context.Background(), a.limit)
+	defer cancel()
+	return a.client.Shutdown(ctx)
+}

@@ -1,0 +1,152 @@
+package bluegreen
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+)
+
+// connection is the connection to the Nacos that contains the rules. Its address may be unknown
+// until dubbo-go connects to its registry.
+type connection struct {
+	once   sync.Once
+	err    error         // result of open
+	opened chan struct{} // closed when the fields below are set
+	nacos  *nacos.Nacos
+	config nacos.Config
+	log    *slog.Logger // of the client; set before anything watches a document
+}
+
+var (
+	_ sdk.Opener   = (*connection)(nil)
+	_ sdk.Reporter = (*connection)(nil)
+)
+
+func newConnection() *connection { return &connection{opened: make(chan struct{})} }
+
+// open connects to the Nacos in the environment variables, or else to the given one. Only the first
+// call has an effect.
+func (c *connection) open(given nacos.Config) error {
+	c.once.Do(func() {
+		if c.config, c.err = nacos.ConfigFromEnv(given); c.err != nil {
+			return
+		}
+		if c.nacos, c.err = nacos.Open(c.config); c.err == nil {
+			close(c.opened)
+		}
+	})
+	return c.err
+}
+
+// Opened implements sdk.Opener.
+func (c *connection) Opened() <-chan struct{} { return c.opened }
+
+// wait blocks until the connection is open.
+func (c *connection) wait(ctx context.Context) error {
+	select {
+	case <-c.opened:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// Load implements sdk.Source.
+func (c *connection) Load(ctx context.Context, dataID string) (string, error) {
+	if err := c.wait(ctx); err != nil {
+		return "", err
+	}
+	return c.nacos.Load(ctx, dataID)
+}
+
+// Watch implements sdk.Source. Before the connection is open, it returns at once and begins to
+// watch when the connection opens. It then retries after errors, because the caller has no other
+// way to learn about them.
+func (c *connection) Watch(dataID string, changed func(string)) (stop func(), err error) {
+	select {
+	case <-c.opened:
+		return c.nacos.Watch(dataID, changed)
+	default:
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		if c.wait(ctx) != nil {
+			return
+		}
+		keepWatching(ctx, c.log, dataID, func() (func(), error) { return c.nacos.Watch(dataID, changed) })
+	}()
+	return func() { cancel(); <-ended }, nil
+}
+
+// Pauses between two attempts to watch a document.
+const (
+	firstWatchPause = time.Second
+	maxWatchPause   = time.Minute
+)
+
+// keepWatching watches a document until ctx ends. If watch fails, keepWatching logs each new error
+// and tries again, unless the error is permanent.
+func keepWatching(ctx context.Context, log *slog.Logger, dataID string, watch func() (stop func(), err error)) {
+	logged := ""
+	for wait := firstWatchPause; ; wait = min(2*wait, maxWatchPause) {
+		stop, err := watch()
+		if err == nil {
+			<-ctx.Done()
+			stop()
+			return
+		}
+		if text := err.Error(); text != logged {
+			logged = text
+			log.Warn("bluegreen: cannot watch", "document", dataID, "error", err)
+		}
+		if errors.Is(err, sdk.ErrPermanent) || !pause.For(ctx, wait) {
+			return
+		}
+	}
+}
+
+// Report implements sdk.Reporter.
+func (c *connection) Report(ctx context.Context, r sdk.Report) error {
+	if err := c.wait(ctx); err != nil {
+		return err
+	}
+	return c.nacos.Report(ctx, r)
+}
+
+// Location returns the location of the rules, or "" before the connection is open.
+func (c *connection) Location() string {
+	select {
+	case <-c.opened:
+		return c.nacos.Location()
+	default:
+		return ""
+	}
+}
+
+// Close implements sdk.Reporter. It removes the report.
+func (c *connection) Close(ctx context.Context) error {
+	select {
+	case <-c.opened:
+		return c.nacos.Reporter().Close(ctx)
+	default:
+		return nil
+	}
+}
+
+// close closes the connection.
+func (c *connection) close(ctx context.Context) error {
+	select {
+	case <-c.opened:
+		return c.nacos.Close(ctx)
+	default:
+		return nil
+	}
+}

@@ -1,0 +1,123 @@
+package route
+
+import (
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// settled is how long a colour must have been present before a list without it counts as complete.
+// A process registers its interfaces one after the other.
+const settled = 10 * time.Second
+
+// side is one colour of a service.
+type side struct {
+	service string
+	color   sdk.Color
+}
+
+// Blind returns the colours of a channel that the lists of a process lack, like [List.Blind] for a
+// single list. unsure means that the answer may change with time alone.
+//
+// One service can be behind several lists, such as one for each interface, and the new code may
+// offer an interface that the old code does not have. A list may therefore lack a colour in these
+// cases:
+//
+//   - The caller belongs to the channel, and the list contains the caller's own colour. The caller
+//     calls no other colour. However, before its own colour closes, it must also see the other one.
+//   - The colour exists, and the registry has no instance of it in this list either. A colour
+//     exists if another list contains it, or from the stage `consuming` until it is out: the rules
+//     give work to a colour only after all its processes have registered. A list that had the
+//     colour and lost it needs another list that contains it, and so does a partial list.
+//
+// The caller's own colour must never be missing, because its calls would go to the other colour.
+//
+// partial contains, for each list, whether it may omit instances that the registry has. confirmed
+// reports whether a list was compared with the registry at the given time or later and was equal.
+func Blind[T comparable](ch *sdk.Channel, caller sdk.Caller, lists []*List[T], partial []bool, confirmed func(list int, service string, since time.Time) bool) (blind []string, unsure bool) {
+	seen := map[side]bool{}
+	for _, l := range lists {
+		eachSide(l.View(), func(s side) { seen[s] = true })
+	}
+	for i, l := range lists {
+		lacks := l.Blind(ch)
+		for _, service := range ch.Services {
+			for _, color := range sdk.Colors {
+				s := side{service, color}
+				at := slices.Index(lacks, service+"/"+color.String())
+				since := l.lacking(s, ch.StageOf(color), at >= 0, seen[s], partial[i])
+				if at < 0 || color == own(ch, caller) {
+					continue
+				}
+				complete := !since.IsZero() && time.Since(since) >= settled && confirmed(i, service, since.Add(settled))
+				if complete || l.serves(ch, caller, service) {
+					lacks = slices.Delete(lacks, at, at+1)
+				} else if !since.IsZero() {
+					unsure = true
+				}
+			}
+		}
+		blind = append(blind, lacks...)
+	}
+	return blind, unsure
+}
+
+// own returns the caller's colour in the channel.
+func own(ch *sdk.Channel, caller sdk.Caller) sdk.Color {
+	if ch.Has(caller.Service) {
+		return caller.Color
+	}
+	return sdk.Neutral
+}
+
+// serves reports whether the list contains everything that the caller needs of the service. This is
+// the caller's own colour, unless this colour is about to close.
+func (l *List[T]) serves(ch *sdk.Channel, caller sdk.Caller, service string) (ok bool) {
+	color := own(ch, caller)
+	if color == sdk.Neutral || ch.Closing(color) && ch.StageOf(color) > sdk.Registered {
+		return false
+	}
+	eachSide(l.View(), func(s side) { ok = ok || s == side{service, color} })
+	return ok
+}
+
+// lacking stores whether the list lacks a colour. It returns the time since when the colour has
+// been missing although it exists, or zero if this is not the case.
+func (l *List[T]) lacking(s side, stage sdk.Stage, lacks, elsewhere, partial bool) (since time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.lacks == nil {
+		l.lacks, l.served = map[side]time.Time{}, map[side]bool{}
+	}
+	switch {
+	case stage < sdk.Registered:
+		delete(l.shown, s) // the colour is out: it was not lost
+		delete(l.served, s)
+	case stage >= sdk.Consuming:
+		l.served[s] = true
+	}
+	if !lacks || !elsewhere && (partial || l.shown[s] || !l.served[s]) {
+		delete(l.lacks, s)
+		return time.Time{}
+	}
+	if l.lacks[s].IsZero() {
+		l.lacks[s] = time.Now()
+	}
+	return l.lacks[s]
+}
+
+// eachSide calls f for every colour of every service in a view.
+func eachSide[T comparable](v *view.View[T], f func(side)) {
+	if v == nil {
+		return
+	}
+	v.Services(func(name string, live sdk.Live) {
+		for _, c := range sdk.Colors {
+			if live.Has(c) {
+				f(side{name, c})
+			}
+		}
+	})
+}

@@ -1,0 +1,213 @@
+// Package route selects the instances that a call may go to, according to the decisions of its
+// request. It does not depend on an RPC framework: package rpc connects it with dubbo-go, and
+// internal/test/sim with a simulated system.
+package route
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// refreshHold limits how long a call waits for rules by which another process has already decided
+// the request. Only one call waits for each revision.
+const refreshHold = 200 * time.Millisecond
+
+// Starter starts the calls of one process. The zero Starter is ready to use. Its methods may be
+// called concurrently.
+type Starter struct {
+	spare sync.Pool // of *slab
+
+	mu   sync.Mutex
+	held map[string]int64 // by channel: the newest revision that a call has waited for
+}
+
+// maxHeld limits the number of channels that a Starter remembers, because their names come from
+// other processes.
+const maxHeld = 256
+
+// slab is memory for several calls, which is allocated at once. Each element is used for one call
+// only and never reused, because an attempt can outlive its call (forking and failback clusters).
+type slab struct {
+	calls [16]Call
+	used  int
+}
+
+// allocate returns a zero Call.
+func (s *Starter) allocate() *Call {
+	b, _ := s.spare.Get().(*slab)
+	if b == nil {
+		b = &slab{}
+	}
+	c := &b.calls[b.used]
+	if b.used++; b.used < len(b.calls) {
+		s.spare.Put(b)
+	}
+	return c
+}
+
+// Call is one call with all its attempts. Its methods may be called concurrently, because forking
+// clusters make attempts in parallel.
+type Call struct {
+	ctx    context.Context // of the request; crossings are recorded in its span
+	tracer *tracing.Tracer
+	trail  *tracing.Trail
+	rules  *sdk.Rules // one snapshot for all attempts
+	opened bool       // the call has opened the trail: it is itself a request
+	late   []sdk.Decision
+	over   atomic.Bool
+	heard  atomic.Bool // the callback has received the reply
+
+	outOfLane atomic.Bool // the lane is known to have no instance
+
+	mu       sync.Mutex
+	decision sdk.Decision
+	service  string
+	release  func() // releases a trail that another part of the process has opened; nil: not held
+	resume   func() // stops counting the next attempt; nil: none is expected
+}
+
+// Start starts a call of the request that trail belongs to. The caller must end it with End.
+func (s *Starter) Start(ctx context.Context, tracer *tracing.Tracer, trail *tracing.Trail) *Call {
+	c := s.allocate()
+	c.ctx, c.tracer, c.trail = ctx, tracer, trail
+	activity := tracer.Client().Activity()
+	if c.opened = trail.Open(activity); !c.opened && trail.Ended() {
+		c.late = trail.Decisions()
+		for _, d := range c.late {
+			activity.Counter(d.Channel).Begin(d.Color)
+		}
+	}
+	c.rules = s.rules(ctx, tracer.Client(), trail)
+	return c
+}
+
+// End ends the call. It no longer counts as in flight.
+func (c *Call) End() {
+	c.over.Store(true)
+	c.mu.Lock()
+	release := c.release
+	c.release = nil
+	c.mu.Unlock()
+	if release != nil {
+		release()
+	}
+	if c.opened {
+		c.trail.Close()
+	}
+	activity := c.tracer.Client().Activity()
+	for _, d := range c.late {
+		activity.Counter(d.Channel).End(d.Color)
+	}
+}
+
+// rules returns the rules for the call. If newer rules than those of this process have decided the
+// request, and their channel is unknown here, rules waits a short time for them, once per revision.
+func (s *Starter) rules(ctx context.Context, client *sdk.Client, trail *tracing.Trail) *sdk.Rules {
+	rules := client.Rules()
+	channel, revision, newer := rules.Newer(trail.Decisions())
+	if !newer {
+		return rules
+	}
+	client.Refresh(channel, revision)
+	if rules.Channel(channel) != nil {
+		return rules // known, but older: the decision is followed as it is
+	}
+	if !s.first(channel, revision) {
+		return rules
+	}
+	ctx, cancel := context.WithTimeout(ctx, refreshHold)
+	defer cancel()
+	client.WaitFor(ctx, channel, revision)
+	return client.Rules()
+}
+
+// first reports whether no call has waited for this revision of the channel or a newer one. It then
+// stores the revision.
+func (s *Starter) first(channel string, revision int64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	before, known := s.held[channel]
+	if before >= revision {
+		return false
+	}
+	if s.held == nil || !known && len(s.held) >= maxHeld {
+		s.held = map[string]int64{}
+	}
+	s.held[channel] = revision
+	return true
+}
+
+// Decided returns the decision of an earlier attempt, if there is one, and the service that it is
+// about.
+func (c *Call) Decided() (sdk.Decision, string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.decision, c.service
+}
+
+// settle stores the decision of an attempt, and reports whether it differs from the previous one.
+func (c *Call) settle(d sdk.Decision, service string) (news bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	news = c.decision != d
+	c.decision, c.service = d, service
+	return news
+}
+
+// Pick returns the instances of v that an attempt of the call may go to. It also counts crossings.
+// If the request had no decision for the channel, Pick stores the new one in the trail, so that the
+// request's other calls follow it.
+func Pick[T comparable](c *Call, v *view.View[T]) view.Picked[T] {
+	p := pick(c, v)
+	if p.Ambiguous {
+		c.tracer.Counters().Crossing("", "ambiguous")
+	}
+	if p.LaneEmpty && !c.outOfLane.Swap(true) {
+		c.tracer.Counters().Crossing("", "lane-empty")
+		tracing.AnnotateLane(c.ctx, c.trail.Lane(), p.Lane)
+	}
+	if p.Decision.Reason != sdk.None && c.settle(p.Decision, p.Service) && p.Decision.Crossing() {
+		c.Crossed(p.Decision)
+	}
+	return p
+}
+
+// Crossed counts a call that did not go to its decided colour, and records this in the span of the
+// request.
+func (c *Call) Crossed(d sdk.Decision) {
+	c.tracer.Counters().Crossing(d.Channel, d.Reason)
+	tracing.Annotate(c.ctx, d)
+}
+
+func pick[T comparable](c *Call, v *view.View[T]) view.Picked[T] {
+	client := c.tracer.Client()
+	caller := client.Identity().Caller()
+	request := sdk.Request{Carried: c.trail.Decisions(), Seed: c.trail.Seed(), Lane: c.trail.Lane()}
+	keep, _ := c.Decided()
+	p := v.Pick(c.rules, caller, request, keep)
+	d := p.Decision
+	if ch := c.rules.Channel(d.Channel); ch != nil && ch.WhenEmpty == sdk.Fail && d.Crossing() {
+		caller.Converged = client.HasConverged(d.Channel)
+		p = v.Pick(c.rules, caller, request, keep)
+		d = p.Decision
+	}
+	if d.Reason == sdk.None {
+		return p
+	}
+	if _, found := sdk.Find(request.Carried, d.Channel); found {
+		return p
+	}
+	pin := d
+	pin.Color, pin.Reason, pin.Refused = d.From, sdk.Late, false
+	if held := c.trail.Pin(pin); held.Color != pin.Color {
+		request.Carried = c.trail.Decisions()
+		return v.Pick(c.rules, caller, request, keep)
+	}
+	return p
+}

@@ -1,0 +1,92 @@
+package route
+
+import (
+	"sync"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// Trail returns the trail of the request that the call belongs to. Use it instead of the trail in
+// the context: the failback cluster can make an attempt with the context of another request.
+func (c *Call) Trail() *tracing.Trail { return c.trail }
+
+// Hold counts the call as in flight until End, even if its request ends earlier. It is for work
+// that continues after the response, such as a stream. Call it before End.
+func (c *Call) Hold() {
+	if c.opened || c.late != nil {
+		return // counts until End without it
+	}
+	release := c.trail.Hold()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.release = release
+}
+
+// Over reports whether the call has ended. The failback cluster makes further attempts after that.
+func (c *Call) Over() bool { return c.over.Load() }
+
+// Attempt counts an attempt of a call that has ended as in flight, until done is called. It ends
+// the count of Await.
+func (c *Call) Attempt() (done func()) {
+	done = c.count()
+	c.awaited(nil)
+	return done
+}
+
+// Await counts the call as in flight until its next attempt, but for no longer than limit. It is
+// for clusters that retry later.
+func (c *Call) Await(limit time.Duration) {
+	done := c.count()
+	timer := time.AfterFunc(limit, done)
+	c.awaited(func() {
+		timer.Stop()
+		done()
+	})
+}
+
+// AwaitReply counts the call as in flight until Replied, but for no longer than limit. It is for
+// attempts with a callback. The callback may receive the reply before AwaitReply is called.
+func (c *Call) AwaitReply(limit time.Duration) {
+	if c.heard.Load() {
+		return
+	}
+	c.Await(limit)
+	if c.heard.Load() {
+		c.awaited(nil)
+	}
+}
+
+// Replied ends the count of AwaitReply.
+func (c *Call) Replied() {
+	c.heard.Store(true)
+	c.awaited(nil)
+}
+
+// awaited replaces the function that stops counting the next attempt, and calls the previous one.
+func (c *Call) awaited(next func()) {
+	c.mu.Lock()
+	before := c.resume
+	c.resume = next
+	c.mu.Unlock()
+	if before != nil {
+		before()
+	}
+}
+
+// count counts the decisions of the request as in flight. While the request runs, count holds its
+// trail. After the request has ended, it counts the decisions separately.
+func (c *Call) count() (done func()) {
+	if !c.trail.Ended() {
+		return c.trail.Hold()
+	}
+	decisions, activity := c.trail.Decisions(), c.tracer.Client().Activity()
+	for _, d := range decisions {
+		activity.Counter(d.Channel).Begin(d.Color)
+	}
+	return sync.OnceFunc(func() {
+		for _, d := range decisions {
+			activity.Counter(d.Channel).End(d.Color)
+		}
+	})
+}

@@ -1,0 +1,67 @@
+package view
+
+import (
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// place identifies the instances of one service in one lane.
+type place struct{ service, lane string }
+
+// takeLanes separates the instances that are in a lane. Requests outside the lane reach them only
+// if there are no other instances.
+func (v *View[T]) takeLanes() {
+	v.base = v.all
+	isLaned := func(x T) bool { return v.class[x].Lane != "" }
+	if !slices.ContainsFunc(v.all, isLaned) {
+		return
+	}
+	v.lanes = map[place][]T{}
+	var base []T
+	for _, x := range v.all {
+		if name := v.class[x].Service; !slices.Contains(v.names, name) {
+			v.names = append(v.names, name)
+		}
+		if c := v.class[x]; c.Lane != "" {
+			v.lanes[place{c.Service, c.Lane}] = append(v.lanes[place{c.Service, c.Lane}], x)
+		} else {
+			base = append(base, x)
+		}
+	}
+	if len(base) > 0 {
+		v.base = base
+	}
+}
+
+// Baseline returns the instances that are in no lane, or all if there are none. The slice must not
+// be modified.
+func (v *View[T]) Baseline() []T { return v.base }
+
+// inLane returns the instances for requests of a lane, and the lane that they belong to. An empty
+// lane means that the baseline serves the request. If the list contains several services, the first
+// one with a serving lane is used.
+func (v *View[T]) inLane(rules *sdk.Rules, name string) (instances []T, lane string, empty bool) {
+	if v.lanes == nil {
+		return nil, "", v.misses(rules, name)
+	}
+	for _, service := range v.names {
+		serving, missed := rules.ServingLane(name, service, func(lane string) bool { return len(v.lanes[place{service, lane}]) > 0 })
+		empty = empty || missed
+		if serving != "" {
+			return v.lanes[place{service, serving}], serving, missed
+		}
+	}
+	return nil, "", empty
+}
+
+// misses reports whether the lane contains a service of this list. It is for a list without
+// instances in lanes.
+func (v *View[T]) misses(rules *sdk.Rules, name string) bool {
+	for i := range v.services {
+		if _, missed := rules.ServingLane(name, v.services[i].name, func(string) bool { return false }); missed {
+			return true
+		}
+	}
+	return false
+}

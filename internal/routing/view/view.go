@@ -1,0 +1,299 @@
+// Package view contains the instances of a service that a caller sees, sorted by colour, and picks
+// those that a call may go to.
+//
+// A [View] is immutable and built once per change of the instances, so that the cost of a pick does
+// not depend on their number. It is generic over the type of an instance: package rpc uses dubbo-go
+// invokers, and tests use their own types.
+package view
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Class contains the service, colour and lane of an instance.
+type Class struct {
+	Service string    // "" if unknown
+	Color   sdk.Color // Neutral if it has none
+	Lane    string    // "" if it is in none
+}
+
+// View is an immutable list of instances, sorted by service and colour. Its methods may be called
+// concurrently.
+type View[T comparable] struct {
+	all      []T
+	base     []T           // those in no lane; all, if there are none
+	lanes    map[place][]T // nil: no instance is in a lane
+	names    []string      // services with an instance, if an instance is in a lane
+	class    map[T]Class
+	services []service[T]
+	union    atomic.Pointer[union[T]] // of the last requested channel, if it contains several of the services
+	answers  [3]atomic.Pointer[answer[T]]
+}
+
+// service contains the instances as one service sees them, or several services of one channel
+// together.
+type service[T comparable] struct {
+	name   string // of one of them
+	label  string // the names of all, separated by commas
+	colors [3][]T // by sdk.Color; Neutral also contains all instances of other services
+	live   sdk.Live
+}
+
+// union contains the services of one channel together.
+type union[T comparable] struct {
+	channel *sdk.Channel
+	service service[T]
+}
+
+// New builds a view. It keeps the slice, which must not change afterwards.
+func New[T comparable](instances []T, classify func(T) Class) *View[T] {
+	v := &View[T]{all: instances, class: make(map[T]Class, len(instances))}
+	for _, x := range instances {
+		v.class[x] = classify(x)
+	}
+	v.takeLanes()
+	index := map[string]int{}
+	for _, x := range v.base {
+		c := v.class[x]
+		if _, ok := index[c.Service]; !ok {
+			index[c.Service] = len(v.services)
+			v.services = append(v.services, service[T]{name: c.Service, label: c.Service})
+		}
+	}
+	for i := range v.services {
+		s := &v.services[i]
+		s.fill(v, func(name string) bool { return name == s.name })
+	}
+	return v
+}
+
+// fill sorts the instances from the view of these services. Instances of other services behind the
+// same interface count as neutral.
+func (s *service[T]) fill(v *View[T], mine func(service string) bool) {
+	for _, x := range v.base {
+		color := v.class[x].Color
+		if !mine(v.class[x].Service) {
+			color = sdk.Neutral
+		}
+		s.colors[color] = append(s.colors[color], x)
+		s.live |= sdk.LiveOf(color)
+	}
+}
+
+// All returns every instance. The slice must not be modified.
+func (v *View[T]) All() []T { return v.all }
+
+// Lists calls f for each list that [View.Pick] can return, except lists of several services
+// together. Each list is the same slice in every call.
+func (v *View[T]) Lists(f func([]T)) {
+	if len(v.all) > 0 {
+		f(v.all)
+	}
+	if len(v.base) != len(v.all) {
+		f(v.base)
+	}
+	for _, list := range v.lanes {
+		f(list)
+	}
+	for i := range v.services {
+		for _, list := range v.services[i].colors {
+			if len(list) > 0 {
+				f(list)
+			}
+		}
+	}
+}
+
+// ClassOf returns the class of an instance, or the zero Class if the view does not contain it.
+func (v *View[T]) ClassOf(x T) Class { return v.class[x] }
+
+// Services calls f for each service that has an instance, with the colours that it has.
+func (v *View[T]) Services(f func(name string, live sdk.Live)) {
+	for i := range v.services {
+		f(v.services[i].name, v.services[i].ownLive(v.class))
+	}
+}
+
+// ownLive returns live without the instances of other services.
+func (s *service[T]) ownLive(class map[T]Class) (live sdk.Live) {
+	for color, list := range s.colors {
+		for _, x := range list {
+			if class[x].Service == s.name {
+				live |= sdk.LiveOf(sdk.Color(color))
+				break
+			}
+		}
+	}
+	return live
+}
+
+// Picked is the result of [View.Pick].
+type Picked[T comparable] struct {
+	Instances []T          // the instances that the call may go to; must not be modified
+	Decision  sdk.Decision // zero: the call has no colour
+	Service   string       // the service that decided; several services of one channel are separated by commas
+	Ambiguous bool         // the list contains services of two active channels, so the call has no colour
+	Lane      string       // the lane of the instances; "": the baseline
+	LaneEmpty bool         // a lane that contains the service has no instance: a parent lane or the baseline serves the call
+}
+
+// Pick returns the instances that a call may go to. keep is the decision of an earlier attempt of
+// the same call (zero: none). Pick keeps this decision if possible, so that a retry stays on its
+// colour. For a request in a lane, the instances of the lane come first, whatever colour the
+// request has.
+func (v *View[T]) Pick(rules *sdk.Rules, caller sdk.Caller, req sdk.Request, keep sdk.Decision) Picked[T] {
+	if req.Lane == "" {
+		return v.pick(rules, caller, req, keep)
+	}
+	instances, lane, empty := v.inLane(rules, req.Lane)
+	if lane != "" {
+		return Picked[T]{Instances: instances, Lane: lane, LaneEmpty: empty}
+	}
+	p := v.pick(rules, caller, req, keep)
+	p.LaneEmpty = empty
+	return p
+}
+
+// pick selects among the instances that are in no lane.
+func (v *View[T]) pick(rules *sdk.Rules, caller sdk.Caller, req sdk.Request, keep sdk.Decision) Picked[T] {
+	if a := v.remembered(rules, &caller, req.Carried); a != nil && (keep.Color == sdk.Neutral || keep.Color == a.picked.Decision.Color) {
+		return a.picked
+	}
+	s, ambiguous := v.deciding(rules, req)
+	if s == nil {
+		return Picked[T]{Instances: v.base, Ambiguous: ambiguous}
+	}
+	d := rules.Decide(caller, s.name, req, s.live)
+	if d.Reason == sdk.None {
+		return Picked[T]{Instances: v.base}
+	}
+	if keep.Channel == d.Channel && keep.Color != sdk.Neutral && keep.Color != d.Color && s.live.Has(keep.Color) {
+		d = keep
+	}
+	p := Picked[T]{Instances: s.take(d, v.base), Decision: d, Service: s.label}
+	if keep.Color == sdk.Neutral && rules.ActiveChannel(s.name) != nil {
+		v.remember(rules, caller, req.Carried, p)
+	}
+	return p
+}
+
+// deciding returns the services that have an active channel, combined into one. ambiguous means
+// that there are several such channels. If no service has an active channel, deciding uses the
+// channel for which newer rules have already decided the request.
+func (v *View[T]) deciding(rules *sdk.Rules, req sdk.Request) (found *service[T], ambiguous bool) {
+	found, ambiguous = v.ofOneChannel(rules.ActiveChannel)
+	if found == nil && !ambiguous && len(req.Carried) > 0 {
+		return v.ofOneChannel(func(service string) *sdk.Channel {
+			return rules.Channel(rules.Decide(sdk.Caller{}, service, req, sdk.LiveOf(sdk.Colors[:]...)).Channel)
+		})
+	}
+	return found, ambiguous
+}
+
+// ofOneChannel combines the services for which of returns a channel. ambiguous means that there are
+// several channels.
+func (v *View[T]) ofOneChannel(of func(service string) *sdk.Channel) (found *service[T], ambiguous bool) {
+	var channel *sdk.Channel
+	several := false
+	for i := range v.services {
+		switch ch := of(v.services[i].name); {
+		case ch == nil:
+		case channel == nil:
+			channel, found = ch, &v.services[i]
+		case channel != ch:
+			return nil, true
+		default:
+			several = true
+		}
+	}
+	if several {
+		return v.together(channel), false
+	}
+	return found, false
+}
+
+// together combines the services of a channel. An instance of any of them can then serve a request
+// for its colour. The result is cached for each channel document.
+func (v *View[T]) together(ch *sdk.Channel) *service[T] {
+	if u := v.union.Load(); u != nil && u.channel == ch {
+		return &u.service
+	}
+	var names []string
+	for i := range v.services {
+		if ch.Has(v.services[i].name) {
+			names = append(names, v.services[i].name)
+		}
+	}
+	slices.Sort(names)
+	u := &union[T]{channel: ch, service: service[T]{name: names[0], label: strings.Join(names, ",")}}
+	u.service.fill(v, ch.Has)
+	v.union.Store(u)
+	return &u.service
+}
+
+// take returns the instances of the decided colour. If no colour is available, the decision is
+// neutral, and take returns the instances without a colour. If there are none, it returns all.
+func (s *service[T]) take(d sdk.Decision, all []T) []T {
+	switch {
+	case d.Refused:
+		return nil
+	case len(s.colors[d.Color]) > 0:
+		return s.colors[d.Color]
+	}
+	return all
+}
+
+// Narrow returns a view of the given instances, which are those that other routers have not
+// excluded. It returns v itself if these are all of its instances.
+func (v *View[T]) Narrow(instances []T, classify func(T) Class) *View[T] {
+	if v.Same(instances) {
+		return v
+	}
+	return New(instances, classify)
+}
+
+// Same reports whether instances are all instances of the view, in its order. The comparison is
+// fast for the slice that [View.All] returns.
+func (v *View[T]) Same(instances []T) bool {
+	return len(instances) == len(v.all) && (len(instances) == 0 || &instances[0] == &v.all[0] || slices.Equal(instances, v.all))
+}
+
+// Blind returns the differences between the view and the stages of a channel: a registered colour
+// without an instance in the view, or an instance of a colour that is out. known contains the
+// services of which the view has had instances, with true for those that had one with a colour.
+//
+// A service that has instances but never had one with a colour lacks nothing: it is neutral, and
+// control learns this from [sdk.Sights].
+func (v *View[T]) Blind(ch *sdk.Channel, known map[string]bool) []string {
+	var blind []string
+	check := func(name string, live sdk.Live) {
+		if !ch.IsActive() || !ch.Has(name) {
+			return
+		}
+		for _, c := range sdk.Colors {
+			switch registered := ch.StageOf(c) >= sdk.Registered; {
+			case registered && !live.Has(c):
+				blind = append(blind, name+"/"+c.String())
+			case !registered && live.Has(c):
+				blind = append(blind, name+"/"+c.String()+" still listed")
+			}
+		}
+	}
+	seen := map[string]bool{}
+	v.Services(func(name string, live sdk.Live) {
+		seen[name] = true
+		if live.Has(sdk.Blue) || live.Has(sdk.Green) || known[name] {
+			check(name, live)
+		}
+	})
+	for name := range known {
+		if !seen[name] {
+			check(name, 0)
+		}
+	}
+	return blind
+}

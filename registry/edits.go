@@ -1,0 +1,72 @@
+package registry
+
+import (
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+)
+
+// Nacos prefers values from its console to those that the process registers, and stores them by
+// address. It deletes them one minute after the instance has left. However, it never deletes them
+// if the process had registered several instances in one request, as dubbo-go does in application
+// mode. They would then override every later process at the address.
+//
+// If the registry has never shown a record as wanted, the edit is older than the process. The
+// process then makes Nacos delete it.
+
+// editLife is how long Nacos keeps an edit after [naming.Client.ForgetEdits], with a margin.
+const editLife = 70 * time.Second
+
+// oldEdits is the state of the edits that a process has found at its addresses.
+type oldEdits struct {
+	shown     bool      // the registry has shown the record as wanted: an operator has made later edits on purpose
+	forgotten time.Time // time of the request to delete the edits
+	rewritten bool      // the record was written again after the deletion
+}
+
+// compared stores the result of a comparison with the registry.
+func (e *oldEdits) compared(same bool) { e.shown = e.shown || same }
+
+// areForgotten reports, only once, that Nacos has deleted the edits and the record must be written
+// again. Nacos shows the process's values only after a new write.
+func (e *oldEdits) areForgotten(now time.Time) bool {
+	if e.forgotten.IsZero() || e.rewritten || now.Sub(e.forgotten) < editLife {
+		return false
+	}
+	e.rewritten = true
+	return true
+}
+
+// editsForgetter is a [Reader] that can make the registry delete edits.
+type editsForgetter interface {
+	ForgetEdits(group, service string, instances []model.Instance) error
+}
+
+// forgetOldEdits makes the registry delete edits that are older than the process and override a
+// record. It does so at most once per record.
+func (n *Naming) forgetOldEdits(look *looker, r *record, want State) {
+	forgetter, ok := look.own.(editsForgetter)
+	n.mu.Lock()
+	due := ok && r.batch != nil && r.drift != "" && r.repaired && r.confirmed && !r.edits.shown && r.edits.forgotten.IsZero()
+	if due {
+		r.edits.forgotten = time.Now()
+	}
+	n.mu.Unlock()
+	if !due {
+		return
+	}
+	var instances []model.Instance
+	for _, p := range r.params(n.id, want) {
+		instances = append(instances, toInstance(p))
+	}
+	if err := forgetter.ForgetEdits(r.group, r.service, instances); err != nil {
+		n.log.Warn("bluegreen: the registry did not forget an old edit", "service", r.service, "error", err)
+		return
+	}
+	n.log.Info("bluegreen: an edit from before this process has started overrides it; the registry forgets it in about a minute", "service", r.service)
+}
+
+func toInstance(p vo.RegisterInstanceParam) model.Instance {
+	return model.Instance{Ip: p.Ip, Port: p.Port, ClusterName: p.ClusterName, Weight: p.Weight, Metadata: p.Metadata}
+}

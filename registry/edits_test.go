@@ -1,0 +1,73 @@
+package registry
+
+import (
+	"testing"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// console is a reader of a fake that deletes edits like Nacos.
+type console struct {
+	*fake
+	asked int
+}
+
+func (c *console) Instances(group, service string) ([]model.Instance, error) {
+	return c.SelectAllInstances(vo.SelectAllInstancesParam{ServiceName: service, GroupName: group})
+}
+
+func (c *console) ForgetEdits(_, service string, _ []model.Instance) error {
+	c.asked++
+	time.AfterFunc(65*time.Second, func() { c.set(func(f *fake) { delete(f.overlay, service) }) })
+	return nil
+}
+
+func (c *console) Close() {}
+
+// Nacos never deletes an edit for the address of an instance that was registered together with
+// others. A later process at this address makes Nacos delete it, but does not touch edits that are
+// made during its own life.
+func TestEditsOfABatch(t *testing.T) {
+	two := []vo.RegisterInstanceParam{byHand("order", 8080), byHand("order", 8081)}
+	for _, c := range []struct {
+		name      string
+		instances []vo.RegisterInstanceParam
+		before    bool // edited before the process started
+		asked     int
+		drift     bool
+	}{
+		{"before the process", two, true, 1, false},
+		{"in its life", two, false, 0, true},
+		{"of a single instance, before", two[:1], true, 0, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+				f := newFake()
+				r := &console{fake: f}
+				edit := func() { f.set(func(f *fake) { f.overlay["order"] = 7 }) }
+				if c.before {
+					edit()
+				}
+				n, err := Follow(b.client, f, c.instances, WithReader(func() (Reader, error) { return r, nil }))
+				if err != nil {
+					t.Fatal(err)
+				}
+				b.after(time.Minute)
+				if !c.before {
+					edit()
+				}
+				b.after(5 * time.Minute)
+				if got := n.Status().Records[0].Drift; r.asked != c.asked || (got != "") != c.drift {
+					t.Errorf("asked %d times to forget the edit, want %d; drift %q, want one: %t", r.asked, c.asked, got, c.drift)
+				}
+				if writes := f.count(); writes > 3 {
+					t.Errorf("%d writes, want 3 at most", writes)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,18 @@
+// Package workaround contains the workarounds for defects of dubbo-go v3.3.2, one file for each
+// defect. A file begins with the defect, with what the code does about it, and with the change in
+// dubbo-go that makes the file obsolete.
+//
+// For each defect, TestDefectsRemain names the code of dubbo-go that causes it, and fails when this
+// code has changed. If the defect is gone, delete the file with its tests, and call dubbo-go
+// directly in package rpc. Otherwise give the test the new code.
+//
+// In addition to exported functions, the package relies on these details of v3.3.2. Each has a test
+// that fails when the detail changes:
+//
+//   - the field conn of triple's streams, the only way to notice the end of a stream
+//     (TestStreamsCountUntilTheyEnd, TestUnknownStreamsAreLeftAlone),
+//   - the ring of consistenthashing, which callers in other languages share
+//     (TestConsistentHashIsDubbos),
+//   - the way in which directories learn of instances that are about to stop
+//     (TestClosingInstanceIsNotRemembered).
+package workaround

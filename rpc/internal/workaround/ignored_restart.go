@@ -1,0 +1,68 @@
+// Defect: after the notice that an instance is about to stop, dubbo-go v3.3.2 remembers the address
+// for 30 s, and ignores every instance that registers there in this time. The registry announces a
+// new process only once, so a process that restarts at the same address within 30 s would never be
+// called again. In interface mode this happens if the notice arrives after the registry has removed
+// the instance, because the removal makes dubbo-go forget the address. In application mode it
+// always happens.
+//
+// Workaround: the instance is removed as if the registry had removed it, so dubbo-go does not
+// remember the address. An instance that is still registered may therefore return to the list, and
+// receives calls while it serves.
+//
+// Obsolete when: RegistryDirectory.RemoveClosingInstance no longer makes the directory ignore later
+// registrations.
+
+package workaround
+
+import (
+	"sync"
+
+	clusterdirectory "dubbo.apache.org/dubbo-go/v3/cluster/directory"
+	"dubbo.apache.org/dubbo-go/v3/common"
+	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
+	"dubbo.apache.org/dubbo-go/v3/protocol/base"
+	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
+	"dubbo.apache.org/dubbo-go/v3/remoting"
+)
+
+// closingDirectory replaces one of dubbo-go's directories as the receiver of the notice that an
+// instance is about to stop.
+type closingDirectory struct {
+	list dubboregistry.NotifyListener
+}
+
+var _ clusterdirectory.ClosingInstanceRemover = (*closingDirectory)(nil)
+
+// RemoveClosingInstance implements dubbo-go's ClosingInstanceRemover.
+func (c *closingDirectory) RemoveClosingInstance(key string) bool {
+	c.list.Notify(&dubboregistry.ServiceEvent{
+		Action: remoting.EventTypeDel, Service: common.NewURLWithOptions(),
+		KeyFunc: func(*common.URL) string { return key },
+	})
+	return true
+}
+
+var closingMu sync.Mutex // held while a directory is replaced
+
+// ReceiveClosing replaces the directories that receive notices of stopping instances, for the
+// services in a list of instances.
+func ReceiveClosing(instances []base.Invoker) {
+	closingMu.Lock()
+	defer closingMu.Unlock()
+	known := map[string]bool{}
+	for _, i := range instances {
+		url := i.GetURL()
+		if url == nil || known[url.ServiceKey()] {
+			continue
+		}
+		service := url.ServiceKey()
+		known[service] = true
+		all := graceful_shutdown.DefaultClosingDirectoryRegistry()
+		for _, remover := range all.Find(service) {
+			if list, ok := remover.(dubboregistry.NotifyListener); ok {
+				all.Register(service, &closingDirectory{list})
+				all.Unregister(service, remover)
+			}
+		}
+	}
+}

@@ -1,0 +1,83 @@
+// Defect: dubbo-go v3.3.2 stores in Nacos which applications provide an interface, in one document
+// per interface. Two applications that write the first version of a document at the same time do
+// not see each other. Either Nacos refuses one write and that provider does not start, or the later
+// write replaces the earlier one and callers never find that application.
+//
+// Workaround: a refused write is repeated, and a written mapping is checked twice and added again
+// if it is gone. TestMappingRaced and TestMappingReplaced of package rpc show both.
+//
+// Obsolete when: dubbo-go's metadata report for Nacos also protects the first write of a document,
+// and retries it.
+
+package workaround
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"dubbo.apache.org/dubbo-go/v3/common"
+	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	"dubbo.apache.org/dubbo-go/v3/metadata/mapping"
+
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Limits for the retries of a refused write.
+const (
+	mapLimit = 5 * time.Second       // no more retries of a refused write after this time
+	mapPause = 50 * time.Millisecond // before the first retry; doubled for each further one
+)
+
+// verifyMappingAfter lists the pauses before the checks of a mapping. The first check is early. The
+// second one runs after the slowest request of another application has ended.
+var verifyMappingAfter = []time.Duration{2 * time.Second, 30 * time.Second}
+
+// safeMapping retries a write of the mapping that Nacos has refused, and repeats a write that
+// another application has overwritten.
+type safeMapping struct {
+	mapping.ServiceNameMapping
+	log *slog.Logger
+	ctx context.Context // ends when the process shuts down
+}
+
+// NewMapping returns inner with safe writes. It stops checking them when the client shuts down.
+func NewMapping(inner mapping.ServiceNameMapping, client *sdk.Client) mapping.ServiceNameMapping {
+	ctx, cancel := context.WithCancel(context.Background())
+	client.OnShutdown(sdk.StopRPC, "mapping", func(context.Context) error {
+		cancel()
+		return nil
+	})
+	return safeMapping{inner, client.Logger(), ctx}
+}
+
+// Map stores that the application of the URL provides its interface.
+func (m safeMapping) Map(url *common.URL) (err error) {
+	began := time.Now()
+	for wait := mapPause; ; wait *= 2 {
+		err = m.ServiceNameMapping.Map(url)
+		if err == nil {
+			go m.verify(url.Clone())
+			return nil
+		}
+		if time.Since(began) > mapLimit {
+			return err
+		}
+		m.log.Warn("bluegreen: telling the application of an interface again", "interface", url.GetParam(constant.InterfaceKey, ""), "error", err)
+		pause.For(m.ctx, wait)
+	}
+}
+
+// verify adds the application again if the document no longer contains it. It uses dubbo-go's Map,
+// which reads the document and writes only if the application is missing.
+func (m safeMapping) verify(url *common.URL) {
+	for _, wait := range verifyMappingAfter {
+		if !pause.For(m.ctx, wait+sdk.RandomDelay(wait/2)) {
+			return
+		}
+		if err := m.ServiceNameMapping.Map(url); err != nil {
+			m.log.Warn("bluegreen: the application of an interface is not verified", "interface", url.GetParam(constant.InterfaceKey, ""), "error", err)
+		}
+	}
+}

@@ -1,0 +1,130 @@
+// Defect: the graceful shutdown of dubbo-go v3.3.2 waits only 6 s for running calls, and then
+// closes the connections that these calls use for their own calls.
+//
+// Workaround: Shutdown first runs the same steps itself, and waits for running calls as long as its
+// context allows.
+//
+// Obsolete when: dubbo-go waits for the running calls of a provider after it refuses new ones, up
+// to the total time of its shutdown.
+
+package workaround
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"dubbo.apache.org/dubbo-go/v3/common/extension"
+	"dubbo.apache.org/dubbo-go/v3/global"
+	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
+
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+)
+
+// Shutdown stops dubbo-go after the running calls have finished.
+type Shutdown struct {
+	Settings *global.ShutdownConfig
+	Running  *atomic.Int64 // number of running handlers
+	Log      *slog.Logger
+}
+
+// NotifyCallers makes dubbo-go's protocols notify the connected callers that this process stops.
+// dubbo-go's own shutdown repeats this.
+func (s *Shutdown) NotifyCallers(ctx context.Context) {
+	s.Settings.Closing.Store(true)
+	ctx, cancel := context.WithTimeout(ctx, duration(s.Settings.NotifyTimeout, 5*time.Second))
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, tell := range extension.GracefulShutdownCallbacks() {
+		wg.Go(func() {
+			defer func() { _ = recover() }() // dubbo-go logs the panic when it repeats the notification
+			_ = tell(ctx)
+		})
+	}
+	wg.Wait()
+}
+
+// Run stops dubbo-go in these steps:
+//
+//	callers notice          new calls are served during this time
+//	calls become rare       no call for a while, or the limit of this step is reached
+//	new calls are refused   and running calls finish
+//	dubbo-go shuts down     connections and background calls end
+//
+// A health check that a caller keeps open does not count as a call. The error contains the number
+// of calls that still run.
+func (s *Shutdown) Run(ctx context.Context) error {
+	set := s.Settings
+	pause.For(ctx, duration(set.ConsumerUpdateWaitTime, 3*time.Second))
+	s.await(ctx, duration(set.StepTimeout, 3*time.Second), func() bool {
+		quiet := time.Since(set.ProviderLastReceivedRequestTime.Load())
+		return s.Running.Load() == 0 && quiet >= duration(set.OfflineRequestWindowTimeout, 3*time.Second)
+	})
+	set.RejectRequest.Store(true)
+	err := s.finish(ctx)
+	set.ConsumerUpdateWaitTime, set.OfflineRequestWindowTimeout = "0s", "0s"
+	if e := graceful_shutdown.Shutdown(ctx); e != nil && ctx.Err() == nil {
+		// The error contains a panic in dubbo-go if a service is still being registered.
+		s.Log.Warn("bluegreen: dubbo-go broke off its shutdown", "error", e)
+	}
+	return err
+}
+
+const (
+	// closingReserve is the part of the time that is kept for dubbo-go's own shutdown.
+	closingReserve = time.Second
+
+	// flush is the time for sending the last response: a handler ends before its result is written.
+	flush = 200 * time.Millisecond
+)
+
+// finish waits for the running handlers. If time runs out, the error contains the number of calls
+// that still run.
+func (s *Shutdown) finish(ctx context.Context) error {
+	if s.Running.Load() == 0 {
+		return nil
+	}
+	s.await(ctx, untilShortOf(ctx, closingReserve), func() bool { return s.Running.Load() == 0 })
+	if left := s.Running.Load(); left > 0 {
+		return fmt.Errorf("%d calls still run", left)
+	}
+	pause.For(ctx, flush)
+	return nil
+}
+
+// untilShortOf returns the time until the deadline of ctx, minus a reserve.
+func untilShortOf(ctx context.Context, reserve time.Duration) time.Duration {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return time.Duration(1<<63 - 1)
+	}
+	left := time.Until(deadline)
+	return left - min(reserve, left/2)
+}
+
+// await blocks until done returns true, at most for the limit.
+func (s *Shutdown) await(ctx context.Context, limit time.Duration, done func() bool) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	tick := time.NewTicker(10 * time.Millisecond)
+	defer tick.Stop()
+	for !done() {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
+
+// duration parses a duration like dubbo-go does, with a default for an invalid text.
+func duration(text string, otherwise time.Duration) time.Duration {
+	d, err := time.ParseDuration(text)
+	if err != nil {
+		return otherwise
+	}
+	return d
+}

@@ -1,0 +1,106 @@
+package workaround
+
+import (
+	"context"
+	"errors"
+	"io"
+	"reflect"
+	"sync/atomic"
+	"testing"
+	"unsafe"
+
+	"dubbo.apache.org/dubbo-go/v3/protocol/result"
+	"dubbo.apache.org/dubbo-go/v3/protocol/triple/triple_protocol"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+)
+
+// idle is a stream connection that receives nothing except an error.
+type idle struct {
+	triple_protocol.StreamingClientConn
+	err error
+}
+
+func (c *idle) Receive(any) error    { return c.err }
+func (c *idle) CloseResponse() error { return nil }
+
+// opened is implemented by all of dubbo-go's streams.
+type opened interface {
+	Conn() (triple_protocol.StreamingClientConn, error)
+}
+
+// streamOn sets the connection of one of dubbo-go's streams. It fails the test if dubbo-go stores
+// the connection in another field than watch expects.
+func streamOn[T any](t *testing.T, s *T, conn triple_protocol.StreamingClientConn) {
+	t.Helper()
+	field := reflect.ValueOf(s).Elem().FieldByName("conn")
+	if !field.IsValid() || field.Type() != connType {
+		t.Fatalf("%T has no field conn of the type %s; see watch", s, connType)
+	}
+	*(*triple_protocol.StreamingClientConn)(unsafe.Pointer(field.UnsafeAddr())) = conn
+}
+
+// countedCall counts itself.
+type countedCall struct{ inFlight atomic.Int64 }
+
+func (c *countedCall) Hold() { c.inFlight.Add(1) }
+func (c *countedCall) End()  { c.inFlight.Add(-1) }
+
+// Every kind of dubbo-go stream counts as in flight until it ends, whatever the reason.
+func TestStreamsCountUntilTheyEnd(t *testing.T) {
+	type ending func(cancel func(), c *idle, watched triple_protocol.StreamingClientConn)
+	broken := func(err error) ending {
+		return func(_ func(), c *idle, watched triple_protocol.StreamingClientConn) {
+			c.err = err
+			_ = watched.Receive(nil)
+		}
+	}
+	ends := map[string]ending{
+		"read to its end": broken(io.EOF),
+		"broken":          broken(errors.New("reset")),
+		"closed":          func(_ func(), _ *idle, watched triple_protocol.StreamingClientConn) { _ = watched.CloseResponse() },
+		"cancelled":       func(cancel func(), _ *idle, _ triple_protocol.StreamingClientConn) { cancel() },
+	}
+	for name, end := range ends {
+		t.Run(name, func(t *testing.T) {
+			conns := [3]*idle{{}, {}, {}}
+			up, down, both := &triple_protocol.ClientStreamForClient{}, &triple_protocol.ServerStreamForClient{}, &triple_protocol.BidiStreamForClient{}
+			streamOn(t, up, conns[0])
+			streamOn(t, down, conns[1])
+			streamOn(t, both, conns[2])
+			for i, stream := range []opened{up, down, both} {
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				c := &countedCall{}
+				if !FollowStream(ctx, c, &result.RPCResult{Rest: stream}) {
+					t.Fatalf("a %T is not followed", stream)
+				}
+				watched, err := stream.Conn()
+				if err != nil {
+					t.Fatal(err)
+				}
+				if err := watched.Receive(nil); err != nil || c.inFlight.Load() != 1 {
+					t.Errorf("%T: %d in flight, error %v; want 1 while it goes on", stream, c.inFlight.Load(), err)
+				}
+				end(cancel, conns[i], watched)
+				_ = watched.CloseResponse() // a second end changes nothing
+				eventually.True(t, "the call has ended", func() bool { return c.inFlight.Load() == 0 })
+			}
+		})
+	}
+}
+
+// watch changes nothing if dubbo-go stores the connection in another field.
+func TestUnknownStreamsAreLeftAlone(t *testing.T) {
+	for name, stream := range map[string]any{
+		"another field": &struct {
+			link triple_protocol.StreamingClientConn
+		}{&idle{}},
+		"another type":  &struct{ conn io.Reader }{nil},
+		"no connection": &triple_protocol.BidiStreamForClient{},
+	} {
+		if watch(stream, &watchedConn{}) {
+			t.Errorf("%s: watched", name)
+		}
+	}
+}

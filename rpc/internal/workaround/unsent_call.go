@@ -1,0 +1,65 @@
+// Defect: dubbo-go v3.3.2 can give up an instance after it was selected and before it is called.
+// Nothing was sent in this case, but the call fails if the cluster makes only one attempt.
+//
+// Workaround: the call is repeated once.
+//
+// Obsolete when: dubbo-go itself selects another instance if it has given up the selected one.
+// Until then, unsent recognizes the error of the failover cluster by its text.
+
+package workaround
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"dubbo.apache.org/dubbo-go/v3/common"
+	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	"dubbo.apache.org/dubbo-go/v3/protocol/base"
+	"dubbo.apache.org/dubbo-go/v3/protocol/result"
+)
+
+// Invoke makes a call, and repeats it once if it was never sent. The new attempt uses a list
+// without the instance that was given up; the decision stays the same.
+func Invoke(ctx context.Context, next base.Invoker, inv base.Invocation) result.Result {
+	res := attempt(ctx, next, inv)
+	if res == nil || ctx.Err() != nil || !unsent(res.Error(), next.GetURL()) {
+		return res
+	}
+	return attempt(ctx, next, inv)
+}
+
+// nobodyAvailable is part of the error text of dubbo-go's failover cluster when it selected no
+// instance. The error has no type of its own.
+const nobodyAvailable = "No provider is available because can't connect server"
+
+// unsent reports whether the error means that the call was never sent. url is the URL of the
+// reference.
+func unsent(err error, url *common.URL) bool {
+	switch {
+	case err == nil:
+		return false
+	case errors.Is(err, errNobodyChosen):
+		return true
+	case errors.Is(err, base.ErrDestroyedInvoker), errors.Is(err, base.ErrClientClosed):
+		return oneByOne(url)
+	}
+	return strings.Contains(err.Error(), nobodyAvailable) && oneByOne(url)
+}
+
+// oneByOne reports whether the cluster of a reference calls one instance at a time, so that the
+// error of the last attempt is the error of the call.
+func oneByOne(url *common.URL) bool {
+	if url == nil {
+		return false
+	}
+	name := url.GetParam(constant.ClusterKey, "")
+	if name == "" && url.SubURL != nil {
+		name = url.SubURL.GetParam(constant.ClusterKey, "")
+	}
+	switch name {
+	case constant.ClusterKeyFailfast, constant.ClusterKeyFailover, constant.ClusterKeyAvailable:
+		return true
+	}
+	return false
+}

@@ -1,0 +1,44 @@
+package rpc_test
+
+import (
+	"net"
+	"strconv"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// dubbo-go removes the brackets from the IPv6 address of a Nacos. The connection that Install
+// creates keeps them, so the process registers and follows the rules.
+func TestRegistryAtIPv6(t *testing.T) {
+	t.Parallel()
+	l, err := net.Listen("tcp", "[::1]:0")
+	if err != nil {
+		t.Skip("no IPv6 here: ", err)
+	}
+	_ = l.Close()
+	w := newTestRegistry(t)
+	for range 20 { // the port 1000 above must be free, too
+		dev, startErr := devstack.Start(devstack.WithAddr(net.JoinHostPort("::1", strconv.Itoa(freeport.New(t)))), devstack.WithPushDelay(0))
+		if err = startErr; err == nil {
+			t.Cleanup(func() { _ = dev.Close() })
+			w.dev = dev
+			break
+		}
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.publish(active("checkout", 1, 1, 1, "order"))
+	blue, green := w.pair("order")
+	gateway := w.gateway(1, "x.order")
+	w.converged(1, blue, green)
+	wantSticky(t, gateway.Call("x.order", "", 40, 2))
+	w.publish(staged(2, 0, 1, sdk.Out, sdk.Full))
+	w.converged(2, blue, gateway)
+	if _, ok := w.shown(blue); ok {
+		t.Error("blue is enabled although it is out")
+	}
+}
