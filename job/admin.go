@@ -10,36 +10,38 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrNoJob says that no process has run a job of that name yet.
+// ErrNoJob reports that no process has run a job of that name yet.
 var ErrNoJob = errors.New("there is no such job")
 
-// Admin is what people do with the jobs of a service, from outside of its processes.
-// Its methods may be called concurrently.
+// Admin controls the jobs of a service from outside its processes. Its methods may be called
+// concurrently.
 type Admin struct {
 	coordinator Coordinator
 	service     string
 }
 
-// NewAdmin returns the way to the jobs of a service, by what its processes agree by.
+// NewAdmin returns the Admin for the jobs of a service. It needs the coordinator that the processes
+// of the service use.
 func NewAdmin(c Coordinator, service string) *Admin { return &Admin{c, service} }
 
-// Hold keeps a job from being started, until Release. What runs goes on. A second
-// hold replaces the first.
+// Hold prevents new runs of a job until Release is called. Active runs continue. A second hold
+// replaces the first.
 func (a *Admin) Hold(ctx context.Context, job string, note Note) error {
 	return a.edit(ctx, job, func(x *Agreement) { x.Hold = &note })
 }
 
-// Release ends a hold. The newest fire that it kept back is made up for, if it is not
-// too late for that: see [WithStartingDeadline].
+// Release ends a hold. The newest run that the hold prevented starts now, unless it is too late:
+// see [WithStartingDeadline].
 func (a *Admin) Release(ctx context.Context, job string) error {
 	return a.edit(ctx, job, func(x *Agreement) { x.Hold = nil })
 }
 
-// Run has all items run once now, beside the schedule; note.At is the fire time. On a
-// hold, and where no colour is at stage full, they wait.
+// Run requests one run of all shards now, in addition to the schedule. Its trigger time is note.At.
+// The run waits while the job is on hold or no colour is at stage full.
 //
-// With note.Lane they run in that lane, on the processes of [Agreement.OwnersIn]. Of several such runs only the newest begins items. A job that only
-// lanes have is run, too.
+// If note.Lane is set, the shards run in that lane, on the processes that [Agreement.OwnersIn]
+// returns. If several runs in lanes are requested, only the newest starts shards. This also works
+// for a job that exists only in lanes.
 func (a *Admin) Run(ctx context.Context, job string, note Note) error {
 	if note.Lane == "" {
 		return a.edit(ctx, job, func(x *Agreement) { x.Manual = &note })
@@ -56,7 +58,8 @@ func (a *Admin) Run(ctx context.Context, job string, note Note) error {
 	})
 }
 
-// definitionIn is how a lane's processes describe the job, or else anybody.
+// definitionIn returns the definition of the job in a lane, or that of any other member if the lane
+// has none.
 func definitionIn(lane string, members []Member) (d Definition) {
 	for _, m := range members {
 		if is, ok := parseDefinition(m.Definition); ok && (d.Items == 0 || m.Lane == lane) {
@@ -68,7 +71,8 @@ func definitionIn(lane string, members []Member) (d Definition) {
 	return d
 }
 
-// edit changes the agreement, whoever else does at the same time.
+// edit applies a change to the agreement. It retries when another writer changes the agreement at
+// the same time.
 func (a *Admin) edit(ctx context.Context, job string, change func(*Agreement)) error {
 	id := DataID(a.service, job)
 	for {
@@ -108,22 +112,22 @@ func (a *Admin) load(ctx context.Context, job string) (string, *Agreement, error
 	return text, x, nil
 }
 
-// Overview is a job as a whole.
+// Overview is the state of a job in all processes.
 type Overview struct {
 	Agreement *Agreement
 	Members   []Member
 	Items     []ItemStatus
 }
 
-// ItemStatus is an item of a job.
+// ItemStatus is the state of a shard.
 type ItemStatus struct {
 	Number int
-	Owner  string // who runs it at the next fire, by [Member].ID; "": nobody
-	Claim  Claim  // of the newest run; its Token is 0 before the first
-	Err    error  // why the claim cannot be read
+	Owner  string // [Member].ID of the process that runs the shard next; "" if there is none
+	Claim  Claim  // claim of the newest run; its Token is 0 before the first run
+	Err    error  // why the claim could not be read
 }
 
-// Job looks at a job: one request for each item.
+// Job returns the state of a job. It sends one request for each shard.
 func (a *Admin) Job(ctx context.Context, job string) (*Overview, error) {
 	_, x, err := a.load(ctx, job)
 	if err != nil {
@@ -160,5 +164,5 @@ func (a *Admin) item(ctx context.Context, job string, number int) ItemStatus {
 	return s
 }
 
-// NoteOf is a note of now.
+// NoteOf returns a note with the current time.
 func NoteOf(by, reason string) Note { return Note{At: time.Now(), By: by, Reason: reason} }

@@ -13,35 +13,36 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrAgreement says that the document of a job cannot be read.
+// ErrAgreement reports that the document of a job cannot be read.
 var ErrAgreement = errors.New("invalid agreement")
 
-// Agreement is what the processes of a service agree on about a job: its document.
-// The process that comes first among those that may run the job keeps it up to
-// date; people put the job on hold in it, and ask for a run.
+// Agreement is the document of a job, which all processes of the service share. The first of the
+// members that may run the job keeps it up to date. Operators change it to put the job on hold or
+// to request a run.
 type Agreement struct {
 	APIVersion string     `yaml:"apiVersion"`
 	Service    string     `yaml:"service"`
 	Job        string     `yaml:"job"`
-	Revision   int64      `yaml:"revision"` // + 1 at each publish
+	Revision   int64      `yaml:"revision"` // increases by 1 with each publish
 	Definition Definition `yaml:"definition"`
-	Since      time.Time  `yaml:"since"`            // fires up to then are done with, whatever the items say
-	Owners     []string   `yaml:"owners,flow"`      // who runs each item, by [Member].ID; "": nobody
-	Rules      Basis      `yaml:"rules,omitempty"`  // by which they were chosen
-	Hold       *Note      `yaml:"hold,omitempty"`   // nothing is started while it is there
-	Manual     *Note      `yaml:"manual,omitempty"` // the newest run that a person asked for
-	InLane     *Note      `yaml:"inLane,omitempty"` // the newest one in a lane, which counts for itself
+	Since      time.Time  `yaml:"since"`            // trigger times up to Since count as handled, regardless of the claims
+	Owners     []string   `yaml:"owners,flow"`      // [Member].ID of the process that runs each shard; "" if there is none
+	Rules      Basis      `yaml:"rules,omitempty"`  // rules on which the owners are based
+	Hold       *Note      `yaml:"hold,omitempty"`   // prevents new runs while it is set
+	Manual     *Note      `yaml:"manual,omitempty"` // newest run that an operator requested
+	InLane     *Note      `yaml:"inLane,omitempty"` // newest run that an operator requested in a lane; independent of the others
 }
 
-// Basis names the traffic rules that an agreement follows: a process that was away for a
-// while learns by it that there are newer ones than it has.
+// Basis identifies the traffic rules on which an agreement is based. A process that was
+// disconnected detects by it that newer rules exist.
 type Basis struct {
-	Channel  string `yaml:"channel,omitempty"` // of the service; "": none was active
+	Channel  string `yaml:"channel,omitempty"` // active channel of the service; "" if there was none
 	Revision int64  `yaml:"revision,omitempty"`
 }
 
-// Definition is how a program describes a job. Processes with different ones, as
-// there are during a release, must not run it beside each other: one holds for all.
+// Definition is the schedule and the number of shards in the program. During a release, processes
+// can have different definitions. They must not run the job at the same time, so one definition
+// applies to all processes.
 type Definition struct {
 	Schedule string `yaml:"schedule"`
 	Items    int    `yaml:"items"`
@@ -49,22 +50,22 @@ type Definition struct {
 
 func (d Definition) String() string { return fmt.Sprintf("%d items, %s", d.Items, d.Schedule) }
 
-// parseDefinition reads what String writes.
+// parseDefinition parses the result of String.
 func parseDefinition(text string) (d Definition, ok bool) {
 	items, schedule, ok := strings.Cut(text, " items, ")
 	n, err := strconv.Atoi(items)
 	return Definition{Schedule: schedule, Items: n}, ok && err == nil && n > 0 && n <= MaxItems
 }
 
-// Note says who asked for something, and why.
+// Note records the operator that requested a change, and the reason.
 type Note struct {
 	At     time.Time `yaml:"at"`
 	By     string    `yaml:"by"`
 	Reason string    `yaml:"reason,omitempty"`
-	Lane   string    `yaml:"lane,omitempty"` // where a run is to be; "": where the schedule has it
+	Lane   string    `yaml:"lane,omitempty"` // lane in which to run the job; "" to run it where the schedule does
 }
 
-// ParseAgreement reads the document of a job; "" gives nil.
+// ParseAgreement parses the document of a job. It returns nil for an empty document.
 func ParseAgreement(text string) (*Agreement, error) {
 	if text == "" {
 		return nil, nil //nolint:nilnil // there is none, and nothing is wrong
@@ -82,26 +83,25 @@ func ParseAgreement(text string) (*Agreement, error) {
 	return a, nil
 }
 
-// Document renders the agreement for publishing.
+// Document returns the agreement as text for publishing.
 func (a *Agreement) Document() (string, error) { return sdk.Render(a) }
 
-// DataID returns the name of a job's document, which is also that of the list of
-// its members.
+// DataID returns the name of a job's document. The member list of the job has the same name.
 func DataID(service, job string) string {
 	return "job." + strings.ReplaceAll(service, "/", "_") + "." + job
 }
 
-// ItemDataID returns the name of the document of an item: its [Claim].
+// ItemDataID returns the name of the document that contains the [Claim] of a shard.
 func ItemDataID(service, job string, item int) string {
 	return fmt.Sprintf("%s.%d", DataID(service, job), item)
 }
 
-// founded reports whether the job has been everybody's. An agreement that was made for a
-// run in a lane only is begun anew by the first process outside of lanes.
+// founded reports whether the agreement covers the baseline. The first process outside of lanes
+// starts a new agreement if the existing one was created only for a run in a lane.
 func (a *Agreement) founded() bool { return a != nil && len(a.Owners) > 0 }
 
-// fits reports whether a process with a definition may run the job. In a lane only the
-// number of items has to be the same: an item of another division is not the same work.
+// fits reports whether a process with the given definition may run the job. In a lane only the
+// number of shards must match, because a shard of another division is different work.
 func (a *Agreement) fits(definition, lane string) bool {
 	if lane == "" {
 		return definition == a.Definition.String()
@@ -110,7 +110,7 @@ func (a *Agreement) fits(definition, lane string) bool {
 	return ok && d.Items == a.Definition.Items
 }
 
-// nodes are the members as [Assign] takes them.
+// nodes converts members to nodes for [Assign].
 func (a *Agreement) nodes(members []Member, open func(Member) bool, lane string) []Node {
 	nodes := make([]Node, len(members))
 	for i, m := range members {
@@ -119,12 +119,12 @@ func (a *Agreement) nodes(members []Member, open func(Member) bool, lane string)
 	return nodes
 }
 
-// settle returns the agreement as it follows from who is there; a itself if nothing
-// changes. Nodes are the members, drained where the rules let them run nothing. a is
-// nil before the first one; the process self is asked for its definition then.
+// settle returns the agreement that matches the current members, or a itself if nothing changes.
+// Members count as drained if open returns false for them. If there is no agreement yet, a is nil
+// and settle uses own, the definition of this process.
 //
-// replace says that no open member has the definition that holds, so that another
-// one has to take its place. That is not done here: see [Job.redefine].
+// replace reports that no open member has the definition of the agreement, so that another
+// definition must replace it. settle does not replace it: see [Job.renew].
 func (a *Agreement) settle(members []Member, open func(Member) bool, self sdk.Identity, job string, own Definition, now time.Time) (next *Agreement, replace bool) {
 	if a == nil || !a.founded() && self.Lane == "" {
 		begun := Agreement{APIVersion: sdk.APIVersion, Service: self.Service, Job: job}
@@ -146,8 +146,8 @@ func (a *Agreement) settle(members []Member, open func(Member) bool, self sdk.Id
 	return &changed, !fits
 }
 
-// redefined is the agreement with another definition; passed is the newest fire
-// that was begun under the one before.
+// redefined returns the agreement with a new definition. passed is the newest trigger time that was
+// started under the previous definition.
 func (a *Agreement) redefined(d Definition, passed time.Time) *Agreement {
 	changed := *a
 	changed.Revision++
@@ -159,10 +159,10 @@ func (a *Agreement) redefined(d Definition, passed time.Time) *Agreement {
 	return &changed
 }
 
-// first reports whether self comes first among the members that may run the job:
-// it is the one that writes.
+// first reports whether self is the first of the members that may run the job. Only this process
+// updates the agreement.
 func first(members []Member, open func(Member) bool, self string) bool {
-	for _, m := range members { // by ID
+	for _, m := range members { // sorted by ID
 		if open(m) {
 			return m.ID == self
 		}

@@ -6,24 +6,23 @@ import (
 	"sort"
 )
 
-// Node is a process that items can be given to.
+// Node is a process to which [Assign] can give shards.
 type Node struct {
 	ID      string
-	Drained bool // gets nothing
+	Drained bool // gets no shards
 }
 
-// Assign returns for each item 0..items-1 of a job the ID of the node that runs it,
-// "" if no node may. prev is who had the items before: it may be nil, shorter, longer,
-// and name nodes that are gone.
+// Assign returns the ID of the node that runs each of the shards 0 to items-1, or "" if there is no
+// node for it. prev contains the previous owners. It may be nil, shorter or longer than items, and
+// may name nodes that no longer exist.
 //
-// The numbers of items of two nodes differ by at most one, and no more items leave
-// who had them than that needs. The order of the nodes does not matter; one that is
-// named twice counts once, and is drained if it is so anywhere; one without an ID
-// gets nothing.
+// The numbers of shards of two nodes differ by at most one, and Assign moves only as many shards as
+// this requires. The order of the nodes does not matter. A node that is listed twice counts once,
+// and counts as drained if either entry is drained. A node without an ID gets no shards.
 //
-// It is a pure function: every process and every version comes to the same answer.
-// Without prev, who see slightly different nodes still agree about most items, and
-// small jobs begin on different nodes by their names.
+// Assign is a pure function: every process, in every version, computes the same result. Without
+// prev, processes that see slightly different nodes still agree on most shards, and small jobs
+// start on different nodes depending on their names.
 func Assign(job string, items int, nodes []Node, prev []string) []string {
 	owners := make([]string, max(items, 0))
 	c := newCircle(job, len(owners), nodes)
@@ -48,21 +47,21 @@ func Assign(job string, items int, nodes []Node, prev []string) []string {
 	return owners
 }
 
-// circle has the nodes that may run items in the order of their hashes. An item
-// that nobody keeps goes to the next node after its own hash that has room, so one
-// node more or less changes little, and no item has to be compared with every node.
+// circle contains the nodes that may run shards, sorted by hash. A shard without an owner goes to
+// the first node with capacity at or after the shard's own hash. One node more or less therefore
+// changes few owners, and a shard need not be compared with every node.
 type circle struct {
-	salt   uint64 // of the job, so that not all jobs begin on one node
+	salt   uint64 // hash of the job's name, so that jobs start on different nodes
 	places []place
-	each   int // items that every node gets
-	extra  int // nodes that may still get one more
+	each   int // shards that every node gets
+	extra  int // nodes that may still get one more shard
 }
 
 type place struct {
 	id    string
 	hash  uint64
-	out   int // 1: gets nothing
-	items int // given so far
+	out   int // 1 if the node gets no shards
+	items int // shards assigned so far
 }
 
 func newCircle(job string, items int, nodes []Node) *circle {
@@ -74,7 +73,7 @@ func newCircle(job string, items int, nodes []Node) *circle {
 			c.places[i].out = 1
 		}
 	}
-	slices.SortFunc(c.places, func(a, b place) int { // of doubles, one that is out comes first and stays
+	slices.SortFunc(c.places, func(a, b place) int { // of duplicates, a drained one comes first and is kept
 		return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.id, b.id), b.out-a.out)
 	})
 	c.places = slices.CompactFunc(c.places, func(a, b place) bool { return a.id == b.id })
@@ -85,7 +84,7 @@ func newCircle(job string, items int, nodes []Node) *circle {
 	return c
 }
 
-// from returns the first place at or after a hash; it may be the end.
+// from returns the index of the first place at or after a hash. It may be len(places).
 func (c *circle) from(hash uint64) int {
 	return sort.Search(len(c.places), func(i int) bool { return c.places[i].hash >= hash })
 }
@@ -100,7 +99,7 @@ func (c *circle) find(id string) (at int, found bool) {
 	return 0, false
 }
 
-// take gives one more item to a node, if it has room.
+// take assigns one more shard to a node. It returns false if the node has no capacity.
 func (c *circle) take(at int) bool {
 	p := &c.places[at]
 	if p.items == c.each && c.extra > 0 {
@@ -112,8 +111,8 @@ func (c *circle) take(at int) bool {
 	return true
 }
 
-// hash is FNV-1a from the salt on, with a final mix. It and mix are part of the
-// contract between versions: processes must agree on them.
+// hash returns the FNV-1a hash of id, seeded with the salt and finished by mix. All versions must
+// compute the same hashes, so hash and mix must not change.
 func (c *circle) hash(id string) uint64 {
 	h := c.salt
 	for i := 0; i < len(id); i++ {

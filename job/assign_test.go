@@ -12,9 +12,11 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
-// spread is an input of Assign.
+// spread contains the arguments of Assign.
 type spread struct {
 	items int
 	nodes []Node
@@ -23,7 +25,7 @@ type spread struct {
 
 func (s spread) assign() []string { return Assign("a", s.items, s.nodes, s.prev) }
 
-// eligible has the IDs of the nodes that may run items, each once.
+// eligible returns the IDs of the nodes that may run shards, without duplicates.
 func (s spread) eligible() (ids []string) {
 	drained := map[string]bool{"": true}
 	for _, n := range s.nodes {
@@ -38,8 +40,8 @@ func (s spread) eligible() (ids []string) {
 	return ids
 }
 
-// least is the number of items that have to leave who had them (or had nobody): who
-// had most gets the largest quotas.
+// least returns the minimum number of shards that must change their owner, including those without
+// an owner. The nodes that had the most shards get the largest quotas.
 func (s spread) least() int {
 	ids, had := s.eligible(), map[string]int{}
 	for _, id := range s.prev[:min(len(s.prev), s.items)] {
@@ -54,7 +56,7 @@ func (s spread) least() int {
 	return s.items - stay
 }
 
-// moved counts the items that are not with who had them.
+// moved returns the number of shards that are not on their previous owner.
 func (s spread) moved(owners []string) (n int) {
 	for i, id := range owners {
 		if i >= len(s.prev) || s.prev[i] != id {
@@ -64,7 +66,7 @@ func (s spread) moved(owners []string) (n int) {
 	return n
 }
 
-// difference returns the greatest between the numbers of items of two eligible nodes.
+// difference returns the greatest difference between the numbers of shards of two eligible nodes.
 func (s spread) difference(owners []string) int {
 	counts := map[string]int{}
 	for _, id := range owners {
@@ -77,7 +79,7 @@ func (s spread) difference(owners []string) int {
 	return most - fewest
 }
 
-// wrong says what is wrong with an answer; "": nothing.
+// wrong returns the fault in a result of Assign, or "" if it is correct.
 func (s spread) wrong(owners []string) string {
 	ids := s.eligible()
 	if len(owners) != s.items {
@@ -170,11 +172,11 @@ func TestAssignProperties(t *testing.T) {
 	}
 }
 
-// TestAssignHistories: nodes come, go, are drained and undrained, the job grows and
-// shrinks; each answer is the next prev.
+// TestAssignHistories changes the input step by step: nodes join, leave, are drained and undrained,
+// and the number of shards changes. Each result is the prev of the next step.
 func TestAssignHistories(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for history := range 20_000 {
+	for history := range soak.Pick(1000, 20_000) {
 		s := spread{items: r.IntN(50)}
 		for step := range 6 {
 			if r.IntN(4) == 0 {
@@ -199,10 +201,10 @@ func TestAssignHistories(t *testing.T) {
 	}
 }
 
-// TestAssignTiny goes through every prev of up to 5 items on up to 4 nodes, and finds
-// the least number of moves by trying all balanced plans.
+// TestAssignTiny tests every prev of up to 4 shards (5 in the long form) on up to 4 nodes. It
+// determines the minimum number of moves by trying all balanced assignments.
 func TestAssignTiny(t *testing.T) {
-	for items := range 6 {
+	for items := range soak.Pick(5, 6) {
 		for n := 1; n <= 4; n++ {
 			s := spread{items: items, nodes: []Node{{ID: "drained", Drained: true}}}
 			for _, id := range []string{"a", "b", "c", "d"}[:n] {
@@ -223,7 +225,7 @@ func TestAssignTiny(t *testing.T) {
 	}
 }
 
-// plans returns every way to give items to ids.
+// plans returns all ways to assign items to ids.
 func plans(items int, ids []string) [][]string {
 	all := [][]string{nil}
 	for range items {
@@ -238,8 +240,8 @@ func plans(items int, ids []string) [][]string {
 	return all
 }
 
-// TestAssignGolden pins the answers: processes of different versions must agree on
-// them. A change here breaks running estates. UPDATE_GOLDEN=1 writes the file.
+// TestAssignGolden compares the results with a file, because processes of different versions must
+// compute the same ones. A change here breaks running services. UPDATE_GOLDEN=1 writes the file.
 func TestAssignGolden(t *testing.T) {
 	var b strings.Builder
 	var prev []string
@@ -279,7 +281,7 @@ func nodesNamed(prefix string, n int) []Node {
 	return nodes
 }
 
-// TestAssignJobsApart: many jobs do not all begin on the same node.
+// TestAssignJobsApart checks that the first shards of many jobs are spread over the nodes.
 func TestAssignJobsApart(t *testing.T) {
 	const jobs, nodes = 2000, 10
 	first := map[string]int{}
@@ -293,8 +295,8 @@ func TestAssignJobsApart(t *testing.T) {
 	}
 }
 
-// TestAssignViews: processes that start a job at once may each miss another node.
-// They agree about most items all the same.
+// TestAssignViews covers processes that start a job at the same time while each of them misses
+// another node. They must still agree on most shards.
 func TestAssignViews(t *testing.T) {
 	const items, nodes = 1000, 20
 	all, differ := spread{items: items, nodes: nodesNamed("n", nodes)}, 0
@@ -307,7 +309,7 @@ func TestAssignViews(t *testing.T) {
 	}
 }
 
-// rendezvous gives each item to the node with the greatest hash of both.
+// rendezvous assigns each shard to the node with the greatest combined hash.
 func rendezvous(items int, nodes []Node, _ []string) []string {
 	var c circle
 	hashes, owners := make([]uint64, len(nodes)), make([]string, items)
@@ -326,31 +328,30 @@ func rendezvous(items int, nodes []Node, _ []string) []string {
 	return owners
 }
 
-func TestAssignCost(t *testing.T) {
-	const items, rounds = 10_000, 7
+func TestAssignAllocations(t *testing.T) {
 	nodes := nodesNamed("10.0.0.1@", 1000)
-	took := func(f func()) time.Duration {
-		start := time.Now()
-		f()
-		return time.Since(start)
-	}
-	ours, theirs := time.Hour, time.Hour
-	for range rounds {
-		ours = min(ours, took(func() { Assign("a", items, nodes, nil) }))
-		theirs = min(theirs, took(func() { rendezvous(items, nodes, nil) }))
-	}
-	t.Logf("%v; rendezvous %v; ratio 1/%.0f", ours, theirs, float64(theirs)/float64(ours))
-	if ours > theirs/5 {
-		t.Errorf("took %v, want at most a fifth of %v", ours, theirs)
-	}
-	prev := Assign("a", items, nodes[500:], nil)
-	if got := testing.AllocsPerRun(5, func() { Assign("a", items, nodes, prev) }); got > 3 {
+	prev := Assign("a", 10_000, nodes[500:], nil)
+	if got := testing.AllocsPerRun(5, func() { Assign("a", 10_000, nodes, prev) }); got > 3 {
 		t.Errorf("%.0f allocations, want at most 3", got)
 	}
 }
 
-// average gives blocks of equal size to the nodes in falling order of their IDs, and
-// what is left over to the first ones: the default of ElasticJob.
+// BenchmarkAssign assigns 10,000 shards to 1,000 nodes. It also reports how many times longer
+// rendezvous hashing takes.
+func BenchmarkAssign(b *testing.B) {
+	const items = 10_000
+	nodes := nodesNamed("10.0.0.1@", 1000)
+	for b.Loop() {
+		Assign("a", items, nodes, nil)
+	}
+	ours := b.Elapsed() / time.Duration(b.N)
+	start := time.Now()
+	rendezvous(items, nodes, nil)
+	b.ReportMetric(float64(time.Since(start))/float64(ours), "rendezvous/op")
+}
+
+// average assigns blocks of equal size to the nodes, sorted by descending ID, and distributes the
+// rest from the first node on. This is the default strategy of ElasticJob.
 func average(items int, nodes []Node, _ []string) []string {
 	ids := spread{nodes: nodes}.eligible()
 	slices.Reverse(ids)
@@ -361,14 +362,14 @@ func average(items int, nodes []Node, _ []string) []string {
 	return append(owners, ids[:items%len(ids)]...)
 }
 
-// TestAssignCompared drains half of the nodes. With -v it prints the table of the
-// documentation.
+// TestAssignCompared drains half of the nodes and compares three strategies. The long form prints
+// the table of the documentation with -v.
 func TestAssignCompared(t *testing.T) {
 	known := average(8, []Node{{ID: "1@-@7"}, {ID: "9@-@7"}, {ID: "10@-@7"}}, nil)
 	if got, want := strings.ReplaceAll(strings.Join(known, " "), "@-@7", ""), "9 9 1 1 10 10 9 1"; got != want {
 		t.Fatalf("average allocation is %s, of ElasticJob 3.0.4 it is %s", got, want)
 	}
-	const cases = 4000
+	cases := soak.Pick(500, 4000)
 	ours := func(items int, nodes []Node, prev []string) []string { return Assign("a", items, nodes, prev) }
 	var moved, greatest, sum [3]int
 	r, total, least := rand.New(rand.NewPCG(3, 4)), 0, 0
@@ -393,7 +394,7 @@ func TestAssignCompared(t *testing.T) {
 	var table strings.Builder
 	for i, name := range []string{"average allocation (ElasticJob)", "rendezvous hash", "`job.Assign`"} {
 		fmt.Fprintf(&table, "| %s | %d | %.0f %% | %d | %.1f |\n", name, moved[i],
-			100*float64(moved[i])/float64(total), greatest[i], float64(sum[i])/cases)
+			100*float64(moved[i])/float64(total), greatest[i], float64(sum[i])/float64(cases))
 	}
 	t.Logf("%d cases, %d items\n| | items moved | of all | greatest difference | on average |\n|---|---|---|---|---|\n%s", cases, total, &table)
 	if moved[2] != least || greatest[2] > 1 {

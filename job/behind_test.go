@@ -11,7 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// frail is a source that can be away, pushes included.
+// frail is a source that can be disconnected, including its pushes.
 type frail struct {
 	sdk.Source
 	off atomic.Bool
@@ -32,13 +32,13 @@ func (f *frail) Watch(id string, changed func(string)) (func(), error) {
 	})
 }
 
-// A process that was cut off while its colour was drained reaches the coordinator before
-// it has the new rules, and starts nothing.
+// TestStaleRules checks a process that was disconnected while its colour was drained. It reaches
+// the coordinator before it has received the new rules, and must not start a run.
 func TestStaleRules(t *testing.T) {
 	for _, far := range []string{"a", "z"} {
 		t.Run(far, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newTestService(t)
 				rules := &frail{Source: w.source}
 				client, err := sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue, Boot: far, Host: far}, rules, sdk.WithLastGoodFile(""))
 				if err != nil {
@@ -57,8 +57,12 @@ func TestStaleRules(t *testing.T) {
 				w.move(sdk.Out, sdk.Full)
 				time.Sleep(100 * time.Second)
 				healed := time.Now()
-				p.cut(false) // the coordinator is there, the rules come 17 s later
-				time.Sleep(17 * time.Second)
+				p.cut(false) // the coordinator is reachable again, the new rules arrive 17 s later
+				time.Sleep(10 * time.Second)
+				if s := p.job.Status(); s.State != Fenced || s.Reason != errBehind.Error() {
+					t.Errorf("%s, while its rules are old: %s: %s, want the reason %q", far, s.State, s.Reason, errBehind)
+				}
+				time.Sleep(7 * time.Second)
 				rules.off.Store(false)
 				client.Refresh("shop", 100)
 				time.Sleep(20 * time.Second)

@@ -1,21 +1,25 @@
 package job
 
 import (
+	"slices"
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 )
 
-// The controls begin with a schedule that has long runs and long cuts, and try others
-// if nothing is noticed there.
-const (
-	firstControl = 13
-	lastControl  = 60
-)
+// attempts is how often a control test repeats the sample. Goroutines run in a different order each
+// time, so a schedule does not always reveal a fault.
+const attempts = 5
 
-// What the protocol rests on is taken away, one thing after the other: that has to
-// be noticed, or TestChaos proves nothing.
+// sampleFrom returns the seeds of the sample, starting with first, repeated attempts times.
+func sampleFrom(first int) []int {
+	seeds := append([]int{first}, slices.DeleteFunc(slices.Clone(sample), func(seed int) bool { return seed == first })...)
+	return slices.Repeat(seeds, attempts)
+}
+
+// TestChaosNotices removes one safeguard of the protocol at a time. The schedules that TestChaos
+// always runs must detect the resulting fault.
 func TestChaosNotices(t *testing.T) {
 	fence := func(after time.Duration) func(*storm) {
 		return func(s *storm) {
@@ -27,16 +31,17 @@ func TestChaosNotices(t *testing.T) {
 	}
 	for _, tt := range []struct {
 		name   string
+		seed   int // the schedule that most probably detects the fault
 		change func(*storm)
 	}{
-		{"nothing is compared at a publish", func(s *storm) { s.memory.blind = true }},
-		{"the fence comes after the takeover", fence(2 * deadAfter)},
-		{"there is no fence", fence(24 * time.Hour)},
-		{"fires are not compared", func(s *storm) { s.memory.fireless = true }},
-		{"members do not say in which lane they are", func(s *storm) { s.memory.laneless = true }},
+		{"nothing is compared at a publish", 13, func(s *storm) { s.memory.blind = true }},
+		{"the fence comes after the takeover", 24, fence(2 * deadAfter)},
+		{"there is no fence", 24, fence(24 * time.Hour)},
+		{"fires are not compared", 13, func(s *storm) { s.memory.fireless = true }},
+		{"members do not say in which lane they are", 13, func(s *storm) { s.memory.laneless = true }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			for seed := firstControl; seed <= lastControl; seed++ {
+			for _, seed := range sampleFrom(tt.seed) {
 				if v, _ := weather(t, seed, tt.change); v.Doubles+v.Strays > 0 {
 					t.Logf("schedule %d: %s", seed, v.Problems[0])
 					return
@@ -47,11 +52,11 @@ func TestChaosNotices(t *testing.T) {
 	}
 }
 
-// A function that does not heed its context runs beside the one that has taken its
-// item over. Only the token tells: a database that refuses smaller ones than it has
-// seen refuses all that the old run writes.
+// TestChaosToken runs functions that ignore the end of their context, so that they overlap with the
+// process that has taken over the shard. Only the token distinguishes the two runs: a database that
+// rejects tokens smaller than the greatest it has seen rejects all writes of the old run.
 func TestChaosToken(t *testing.T) {
-	for seed := firstControl; seed <= lastControl; seed++ {
+	for _, seed := range sampleFrom(24) {
 		v, s := weather(t, seed, func(s *storm) { s.heed.Store(int64(time.Hour)) })
 		if v.Tokens > 0 {
 			t.Errorf("schedule %d: %s", seed, s.tell(v))
@@ -68,8 +73,9 @@ func TestChaosToken(t *testing.T) {
 	t.Error("no item ran twice")
 }
 
-// writes has each run write to a database when it begins and when it ends. Stale are
-// writes after another run has begun.
+// writes simulates a database to which each run writes when it starts and when it ends. stale
+// counts writes that happened after another run had started, refused counts those that the database
+// rejected.
 func writes(entries []joblog.Entry) (stale, refused int) {
 	newest, greatest := map[int]int64{}, map[int]int64{}
 	for _, e := range entries {

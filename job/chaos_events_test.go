@@ -9,14 +9,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// noticed is how long the server may take to see that a process is lost.
+// noticed is the maximum time until the server detects that a process is lost.
 const noticed = 20 * time.Second
 
-// enter starts a process; one without a colour is in the lane f-1.
+// enter starts a process. A process without a colour is in the lane f-1.
 func (s *storm) enter(color sdk.Color) {
 	s.lives++
 	name := fmt.Sprintf("%c%d", 'a'+rune(s.seed.IntN(26)), s.lives)
@@ -36,7 +36,7 @@ func (s *storm) enter(color sdk.Color) {
 	}
 }
 
-// pick is a process that runs, and that nothing has happened to yet.
+// pick returns a random process that is running and undisturbed, or nil.
 func (s *storm) pick() *process {
 	names := slices.DeleteFunc(s.names(), func(name string) bool { return !s.seen[name].well.throughout(time.Now(), time.Now()) })
 	if len(names) == 0 {
@@ -45,7 +45,7 @@ func (s *storm) pick() *process {
 	return s.procs[one(s, names...)]
 }
 
-// leave restarts a process in order.
+// leave restarts a process with an orderly shutdown.
 func (s *storm) leave() {
 	if p := s.pick(); p != nil {
 		s.exit(p)
@@ -57,7 +57,7 @@ func (s *storm) replace(p *process) {
 	s.after(s.upTo(40*time.Second), func() { s.enter(s.seen[p.name].color) })
 }
 
-// exit stops a process, which has a minute for it.
+// exit stops a process. The shutdown may take up to a minute.
 func (s *storm) exit(p *process) {
 	s.say("%s is told to stop", p.name)
 	delete(s.procs, p.name)
@@ -75,7 +75,7 @@ func (s *storm) exit(p *process) {
 	}()
 }
 
-// gone is what the end of a process means to the others.
+// gone marks a stopped process as dead and disconnected.
 func (s *storm) gone(p *process) {
 	k := s.seen[p.name]
 	s.dead[p.name] = time.Now()
@@ -86,7 +86,8 @@ func (s *storm) gone(p *process) {
 	s.unhear(p)
 }
 
-// unhear has the server notice, after a while, that a process is lost.
+// unhear removes a process from the member list after the delay with which the server detects its
+// loss.
 func (s *storm) unhear(p *process) {
 	k := s.seen[p.name]
 	k.ghost.set(p.listed())
@@ -107,14 +108,14 @@ func (s *storm) kill() {
 	delete(s.procs, p.name)
 	s.gone(p)
 	s.replace(p)
-	s.memory.flight.Go(func() { // so that nothing is left of it
+	s.memory.flight.Go(func() { // shut the client down so that no goroutine remains
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		_ = p.client.Shutdown(ctx)
 	})
 }
 
-// outage is how long nothing gets through.
+// outage returns how long a disconnection lasts.
 func (s *storm) outage() time.Duration {
 	return s.upTo(one(s, 5*time.Second, 30*time.Second, 2*time.Minute))
 }
@@ -125,7 +126,7 @@ func (s *storm) cut() {
 	}
 }
 
-// cutAll has the server away for everybody.
+// cutAll disconnects all processes from the server.
 func (s *storm) cutAll() {
 	d := s.outage()
 	for p := s.pick(); p != nil; p = s.pick() {
@@ -133,7 +134,7 @@ func (s *storm) cutAll() {
 	}
 }
 
-// cutOff takes the network away from a process.
+// cutOff disconnects a process for a duration of d.
 func (s *storm) cutOff(p *process, d time.Duration) {
 	s.say("%s is cut off for %v", p.name, d)
 	k := s.seen[p.name]
@@ -154,7 +155,7 @@ func (s *storm) cutOff(p *process, d time.Duration) {
 	})
 }
 
-// unseen takes a process off the list for a while that has lost nothing else.
+// unseen removes a process from the member list for a while. The process stays connected.
 func (s *storm) unseen() {
 	if p := s.pick(); p != nil {
 		d := s.upTo(time.Minute)
@@ -170,7 +171,7 @@ func (s *storm) unseen() {
 	}
 }
 
-// move lets a colour in, or drains it.
+// move changes the stage of a random colour.
 func (s *storm) move() {
 	c, to := one(s, sdk.Blue, sdk.Green), one(s, sdk.Out, sdk.Registered, sdk.Consuming, sdk.Full, sdk.Full, sdk.Full)
 	if s.stage[c.Other()] < sdk.Full {
@@ -191,8 +192,8 @@ func (s *storm) become(blue, green sdk.Stage) {
 			s.rules.Drained[i].To = time.Now()
 		}
 	}
-	s.world.move(blue, green)
-	time.Sleep(1) // what began at the very same time was not late
+	s.testService.move(blue, green)
+	time.Sleep(1) // so that starts at exactly this time do not count as late
 	for c, stage := range next {
 		if stage == sdk.Full {
 			s.full[c].set(true)
@@ -203,7 +204,7 @@ func (s *storm) become(blue, green sdk.Stage) {
 	s.stage = next
 }
 
-// longer changes how long items run.
+// longer changes the duration of runs.
 func (s *storm) longer() {
 	d := one(s, 0, 0, time.Second, 5*time.Second, 5*time.Second, 20*time.Second, 50*time.Second, 90*time.Second, 4*time.Minute)
 	s.say("items take %v", d)
@@ -218,7 +219,7 @@ func (s *storm) hold() {
 	})
 }
 
-// ask has a person run the job.
+// ask requests a run of the job.
 func (s *storm) ask() {
 	note := NoteOf("ann", "")
 	err := NewAdmin(s.memory, "order").Run(context.Background(), "settle", note)
@@ -228,7 +229,7 @@ func (s *storm) ask() {
 	}
 }
 
-// askInLane has a person run the job in the lane.
+// askInLane requests a run of the job in the lane.
 func (s *storm) askInLane() {
 	note := NoteOf("eve", "")
 	note.Lane = "f-1"
@@ -239,7 +240,7 @@ func (s *storm) askInLane() {
 	}
 }
 
-// garble edits a claim so that nobody can read it.
+// garble makes the claim of a random shard unreadable.
 func (s *storm) garble() {
 	i := s.seed.IntN(s.items)
 	id := ItemDataID("order", "settle", i)
@@ -247,14 +248,13 @@ func (s *storm) garble() {
 	s.say("the claim of item %d is broken: %v", i, s.memory.Publish(context.Background(), id, fmt.Sprint("token: who knows ", rand.Int()), text))
 }
 
-// forget deletes what the processes have agreed on.
+// forget deletes the agreement.
 func (s *storm) forget() {
 	s.say("the agreement is deleted")
 	s.memory.remove(DataID("order", "settle"))
 }
 
-// tell says what was wrong, what has happened, and all about one of the items that
-// something was wrong with.
+// tell returns the problems, all events, and the full history of one of the shards with a problem.
 func (s *storm) tell(v joblog.Verdict) string {
 	item := 0
 	_, _ = fmt.Sscanf(v.Problems[0], "settle.%d", &item)

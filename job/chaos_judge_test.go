@@ -5,40 +5,39 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A fire of an item has to be begun as soon as it has had its chance: a time of that
-// length, before the next fire, in which
+// A shard must start its run for a trigger time after it has had a chance to do so. A chance is a
+// period of that length, before the next trigger time, in which
 //
-//   - some process reached the coordinator, and its colour was full,
-//   - the job was not on hold, and the item did not run,
-//   - no process was on the list of members that was cut off or dead, since items are
-//     still given to it,
-//   - the item was not claimed by a process that was lost while it had the item, nor by
-//     one that nobody can read, until that claim may be taken over.
+//   - a process could reach the coordinator, and its colour was at stage full,
+//   - the job was not on hold, and the shard was not running,
+//   - the member list contained no disconnected or dead process, because such a process
+//     is still assigned shards,
+//   - the shard had no unreadable claim, and no claim of a process that was lost while it
+//     had the shard, unless that claim could already be taken over.
 //
-// These fires may be left out, because nobody can tell whether they were begun: one
-// that a lost process had claimed, and one that was due while the claim could not be
-// read. So may those before the processes agreed anew, when somebody has deleted what
-// they had agreed on.
+// Some runs may be missing, because no process can know whether they were started: those that a
+// lost process had claimed, and those that were due while the claim could not be read. If the
+// agreement was deleted, runs may also be missing from before the processes wrote a new one.
 const (
 	chance   = 30 * time.Second
 	takeover = deadAfter + 20*time.Second
-	skew     = 5 * time.Second // of a clock, at most
+	skew     = 5 * time.Second // maximum deviation of a clock
 )
 
-// span is a time in which something held; without an end it still does.
+// span is a period in which a condition was true. If it has no end, the condition is still true.
 type span struct{ from, to time.Time }
 
-// spans are in order.
+// spans are sorted by time.
 type spans []span
 
-// set says whether it holds from now on.
+// set records whether the condition is true from now on.
 func (s *spans) set(on bool) { s.since(time.Now(), on) }
 
-// since says whether it holds from a time on.
+// since records whether the condition is true from the time at on.
 func (s *spans) since(at time.Time, on bool) {
 	n := len(*s)
 	switch open := n > 0 && (*s)[n-1].to.IsZero(); {
@@ -49,43 +48,43 @@ func (s *spans) since(at time.Time, on bool) {
 	}
 }
 
-// during reports whether it held at any time between two.
+// during reports whether the condition was true at any time between from and to.
 func (s spans) during(from, to time.Time) bool {
 	return slices.ContainsFunc(s, func(x span) bool { return !x.from.After(to) && (x.to.IsZero() || x.to.After(from)) })
 }
 
-// throughout reports whether it held all the time.
+// throughout reports whether the condition was true all the time between from and to.
 func (s spans) throughout(from, to time.Time) bool {
 	return slices.ContainsFunc(s, func(x span) bool { return !x.from.After(from) && (x.to.IsZero() || x.to.After(to)) })
 }
 
-// known is what is known of a process from outside of it.
+// known is the state of a process as the test sees it from outside.
 type known struct {
-	color sdk.Color // neutral: it is in the lane
-	away  spans     // it was not on the list of members, though well
-	well  spans     // it reached the coordinator, and was not told to stop
-	lost  spans     // it was cut off, or dead
-	ghost spans     // it was lost, and on the list of members
+	color sdk.Color // neutral if the process is in the lane
+	away  spans     // connected, but not on the member list
+	well  spans     // could reach the coordinator and was not stopping
+	lost  spans     // disconnected or dead
+	ghost spans     // lost, but still on the member list
 }
 
-// facts are what a log is judged by.
+// facts are the events and settings by which judge evaluates a log.
 type facts struct {
-	period time.Duration // from one fire of the schedule to the next
-	again  bool          // a fire whose process was lost is begun once more
-	calm   bool          // only cuts disturb the network
+	period time.Duration // time between two trigger times of the schedule
+	again  bool          // a run whose process was lost is repeated
+	calm   bool          // the network has no other faults than disconnections
 	full   map[sdk.Color]*spans
 	seen   map[string]*known // by process
 	dead   map[string]time.Time
-	due    []time.Time // fires of the schedule and of people, in order
-	asked  []time.Time // runs in the lane that people asked for, in order
-	stir   []time.Time // when items may have gone to other processes
+	due    []time.Time // trigger times of the schedule and of requested runs, sorted
+	asked  []time.Time // runs that were requested in the lane, sorted
+	stir   []time.Time // when shards may have moved to other processes
 
 	held spans
-	anew []time.Time // when an agreement was written that had been deleted
+	anew []time.Time // when a deleted agreement was written again
 }
 
-// judge checks a log, each item as a job of its own, since not all of them have to
-// begin the same fires.
+// judge checks a log. It treats each shard as a separate job, because the shards do not all have to
+// start for the same trigger times.
 func (f *facts) judge(entries []joblog.Entry, agreed []version, claims [][]version, rules joblog.Rules) joblog.Verdict {
 	for i, v := range agreed {
 		a, err := ParseAgreement(v.text)
@@ -100,7 +99,7 @@ func (f *facts) judge(entries []joblog.Entry, agreed []version, claims [][]versi
 	items := make([][]joblog.Entry, len(claims))
 	for i, e := range entries {
 		if f.again && !e.End && e.Cause == string(Failover) && f.failed(e, items[e.Item]) {
-			entries[i].Fire = e.Fire.Add(time.Duration(i)) // so that it is not the same
+			entries[i].Fire = e.Fire.Add(time.Duration(i)) // make the trigger time differ from that of the first run
 		}
 		items[e.Item] = append(items[e.Item], e)
 		entries[i].Job, entries[i].Item = fmt.Sprintf("%s.%d", e.Job, e.Item), 0
@@ -154,17 +153,17 @@ func (f *facts) judge(entries []joblog.Entry, agreed []version, claims [][]versi
 	return v
 }
 
-// failed reports whether whoever had begun the fire was lost since.
+// failed reports whether the process that started the run before was lost since.
 func (f *facts) failed(again joblog.Entry, before []joblog.Entry) bool {
 	for _, e := range slices.Backward(before) {
 		if !e.End && e.Fire.Equal(again.Fire) {
 			return f.seen[e.Process].lost.during(e.At, again.At)
 		}
 	}
-	return true // it was lost before the function began
+	return true // it was lost before it called the function
 }
 
-// end is how a run ended.
+// end returns the entry for the end of a run.
 func (f *facts) end(start joblog.Entry, runs []joblog.Entry) joblog.Entry {
 	for _, e := range runs {
 		if e.End && e.Token == start.Token {
@@ -174,7 +173,7 @@ func (f *facts) end(start joblog.Entry, runs []joblog.Entry) joblog.Entry {
 	return joblog.Entry{At: f.dead[start.Process]}
 }
 
-// chance says by when a fire has to be begun, if it has to.
+// chance returns the time by which a run must have started. ok is false if the run may be missing.
 func (f *facts) chance(fire, next time.Time, busy spans, able func(from, to time.Time) bool) (by time.Time, ok bool) {
 	if slices.ContainsFunc(f.anew, func(at time.Time) bool { return !fire.After(at.Add(skew)) && at.Before(next.Add(skew)) }) {
 		return by, false
@@ -187,7 +186,7 @@ func (f *facts) chance(fire, next time.Time, busy spans, able func(from, to time
 	return by, false
 }
 
-// able reports whether anybody could have run an item all the time.
+// able reports whether any process could have run a shard during the whole period.
 func (f *facts) able(from, to time.Time) (someone bool) {
 	for _, p := range f.seen {
 		if p.color == sdk.Neutral {
@@ -201,8 +200,8 @@ func (f *facts) able(from, to time.Time) (someone bool) {
 	return someone
 }
 
-// ableInLane reports the same of a run in the lane: there, or elsewhere if the lane had
-// nobody.
+// ableInLane is like able for a run in the lane. If the lane has no process, the baseline must be
+// able to run it.
 func (f *facts) ableInLane(from, to time.Time) bool {
 	someone, nobody := false, true
 	for _, p := range f.seen {
@@ -218,7 +217,8 @@ func (f *facts) ableInLane(from, to time.Time) bool {
 	return someone || nobody && f.able(from, to)
 }
 
-// served reports whether the lane had a process that everybody saw, all the time.
+// served reports whether the lane had a process that was listed and connected during the whole
+// period.
 func (f *facts) served(from, to time.Time) bool {
 	for _, p := range f.seen {
 		if p.color == sdk.Neutral && p.well.throughout(from, to) && !p.away.during(from, to) {
@@ -233,8 +233,8 @@ func broken(v version) bool {
 	return err != nil
 }
 
-// claimed says when an item was claimed by who was lost, or by nobody knows whom, and
-// which fires went with that.
+// claimed returns the periods in which a lost or unknown process had claimed the shard, and the
+// trigger times that may be missing as a result.
 func (f *facts) claimed(claims []version) (busy spans, gone map[int64]bool) {
 	gone = map[int64]bool{}
 	for i, v := range claims {
@@ -255,7 +255,8 @@ func (f *facts) claimed(claims []version) (busy spans, gone map[int64]bool) {
 		default:
 			continue
 		}
-		if last := f.settled(lost).Add(f.period + takeover); last.Before(until) { // it is noticed at the next fire
+		// The loss is detected at the next trigger time.
+		if last := f.settled(lost).Add(f.period + takeover); last.Before(until) {
 			until = last
 		}
 		busy = append(busy, span{v.at, until})
@@ -263,7 +264,7 @@ func (f *facts) claimed(claims []version) (busy spans, gone map[int64]bool) {
 	return busy, gone
 }
 
-// settled is from when on an item has stayed where it was for long enough.
+// settled returns the time from which the shard has stayed on the same process for long enough.
 func (f *facts) settled(from time.Time) time.Time {
 	for _, at := range f.stir {
 		if at.After(from) && at.Sub(from) < f.period+takeover {

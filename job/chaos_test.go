@@ -12,36 +12,40 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// What the package does in fake time, while everything around it goes wrong in a
-// random schedule. BLUEGREEN_JOB_CHAOS=5000 tries that many schedules, and
-// BLUEGREEN_JOB_SEED=17 begins with that one: with a single schedule, a failure is
-// done again. Goroutines run in another order each time, so it may take some
-// attempts; a failure tells all that has happened.
-const (
-	chaosEnv = "BLUEGREEN_JOB_CHAOS"
-	seedEnv  = "BLUEGREEN_JOB_SEED"
-)
+// seedEnv selects one schedule by its seed, to repeat a failure. Goroutines run in a different
+// order each time, so it may take several attempts. A failure prints all events.
+const seedEnv = "BLUEGREEN_JOB_SEED"
 
-func fromEnv(name string, otherwise int) int {
-	if n, err := strconv.Atoi(os.Getenv(name)); err == nil {
-		return n
+// sample contains the seeds of the schedules that every test run includes. 13 and 24 have long runs
+// and long outages: without its safeguards the protocol fails there, see TestChaosNotices.
+var sample = []int{13, 24, 1, 2}
+
+// schedules returns the seeds to test: the sample, and thousands more in the long form.
+func schedules(t *testing.T) []int {
+	if text := os.Getenv(seedEnv); text != "" {
+		seed, err := strconv.Atoi(text)
+		if err != nil {
+			t.Fatalf("%s: %v", seedEnv, err)
+		}
+		return []int{seed}
 	}
-	return otherwise
+	seeds := slices.Clone(sample)
+	for seed := 100; soak.On() && seed < 4100; seed++ {
+		seeds = append(seeds, seed)
+	}
+	return seeds
 }
 
+// TestChaos runs jobs in fake time, while random schedules disturb processes, network and server.
 func TestChaos(t *testing.T) {
-	schedules := 4
-	if testing.Short() {
-		schedules = 2
-	}
-	schedules = fromEnv(chaosEnv, schedules)
 	var sum joblog.Verdict
-	fires, inLanes, first := 0, 0, fromEnv(seedEnv, 1)
-	for seed := first; seed < first+schedules; seed++ {
+	fires, inLanes, seeds := 0, 0, schedules(t)
+	for _, seed := range seeds {
 		v, s := weather(t, seed, nil)
 		sum.Starts += v.Starts
 		sum.Fires += v.Fires
@@ -58,22 +62,22 @@ func TestChaos(t *testing.T) {
 	}
 	t.Logf("%d schedules, %d starts: %d doubles, %d on a drained colour, %d in the wrong lane, %d tokens that did not grow; "+
 		"%d of %d fires and %d in lanes had to be begun, %d were missed",
-		schedules, sum.Starts, sum.Doubles, sum.Drained, sum.Strays, sum.Tokens, sum.Fires, fires, inLanes, sum.Misses)
+		len(seeds), sum.Starts, sum.Doubles, sum.Drained, sum.Strays, sum.Tokens, sum.Fires, fires, inLanes, sum.Misses)
 }
 
-// storm is a service in one schedule.
+// storm is a service during one schedule.
 type storm struct {
-	*world
+	*testService
 	facts
 
 	seed  *rand.Rand
 	items int
 	opts  []Option
-	pace  time.Duration // between two events, at most
+	pace  time.Duration // maximum time between two events
 	stage map[sdk.Color]sdk.Stage
-	lives int // processes so far
+	lives int // number of processes started so far
 
-	todo    []event // what is to happen yet
+	todo    []event // scheduled events
 	leaving int     // processes that are stopping
 	ended   chan func()
 	said    []string
@@ -84,11 +88,11 @@ type event struct {
 	do func()
 }
 
-// weather lets a schedule happen, and judges it. change is made before.
+// weather runs a schedule and evaluates it. It first calls change, if it is not nil.
 func weather(t *testing.T, seed int, change func(*storm)) (v joblog.Verdict, s *storm) {
 	synctest.Test(t, func(t *testing.T) {
 		s = &storm{
-			world: newWorld(t), seed: rand.New(rand.NewPCG(uint64(seed), 0)), ended: make(chan func()),
+			testService: newTestService(t), seed: rand.New(rand.NewPCG(uint64(seed), 0)), ended: make(chan func()),
 			stage: map[sdk.Color]sdk.Stage{sdk.Blue: sdk.Full, sdk.Green: sdk.Full},
 		}
 		s.options = []sdk.Option{sdk.WithLogger(slog.New(slog.DiscardHandler))}
@@ -111,15 +115,14 @@ func weather(t *testing.T, seed int, change func(*storm)) (v joblog.Verdict, s *
 	return v, s
 }
 
-// one picks one of several.
+// one returns a random element of of.
 func one[T any](s *storm, of ...T) T { return of[s.seed.IntN(len(of))] }
 
 func (s *storm) upTo(d time.Duration) time.Duration {
 	return 1 + time.Duration(s.seed.Int64N(int64(d)))
 }
 
-// blow has something happen every now and then, and time in the end for everything
-// to be well again.
+// blow triggers random events for 10 minutes. Then it gives the service time to recover.
 func (s *storm) blow() {
 	s.full[sdk.Blue].set(true)
 	s.full[sdk.Green].set(true)
@@ -153,16 +156,16 @@ func (s *storm) blow() {
 	s.memory.flight.Wait()
 }
 
-// names are those of the processes that run.
+// names returns the names of the running processes, sorted.
 func (s *storm) names() []string { return slices.Sorted(maps.Keys(s.procs)) }
 
-// after has something happen later.
+// after schedules an event.
 func (s *storm) after(d time.Duration, do func()) {
 	s.todo = append(s.todo, event{time.Now().Add(d), do})
 	slices.SortStableFunc(s.todo, func(a, b event) int { return a.at.Compare(b.at) })
 }
 
-// pass lets time pass, and what is to happen in it happen.
+// pass lets time pass and runs the events that are due in it.
 func (s *storm) pass(d time.Duration) {
 	for end := time.Now().Add(d); ; {
 		next := event{end, nil}
@@ -183,7 +186,7 @@ func (s *storm) pass(d time.Duration) {
 	}
 }
 
-// say notes what happens.
+// say records an event.
 func (s *storm) say(format string, args ...any) {
 	s.stir = append(s.stir, time.Now())
 	s.said = append(s.said, stamp(time.Now())+fmt.Sprintf(format, args...))
@@ -191,7 +194,7 @@ func (s *storm) say(format string, args ...any) {
 
 func stamp(t time.Time) string { return t.UTC().Format("15:04:05.000 ") }
 
-// documents are all that was ever written: what was agreed on, and the claims.
+// documents returns all versions of the agreement and of the claims.
 func (s *storm) documents() (agreed []version, claims [][]version) {
 	for i := range s.items {
 		claims = append(claims, s.memory.past[ItemDataID("order", "settle", i)])

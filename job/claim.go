@@ -10,38 +10,39 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The lease of an item. Whoever runs it renews its claim; who cannot any more
-// stops, well before another one takes the item over.
+// Times of the lease of a shard. The process that runs the shard renews its claim. If it cannot, it
+// stops the run well before another process takes the shard over.
 const (
 	renewEvery = 10 * time.Second
-	fenceAfter = 20 * time.Second // without a renewal, counted from the beginning of the last good one
-	deadAfter  = 45 * time.Second // without a change of the claim, as the one sees who takes over
+	fenceAfter = 20 * time.Second // since the start of the last successful renewal
+	deadAfter  = 45 * time.Second // without a change of the claim, as seen by the process that takes over
 )
 
-// ErrClaim says that a claim cannot be read: somebody has edited it by hand.
+// ErrClaim reports that a claim cannot be read, for example after a manual edit.
 var ErrClaim = errors.New("invalid claim")
 
-// fire is a time at which a job is to run.
+// fire is a trigger time of a job.
 type fire struct {
 	at   time.Time
-	lane string // in which somebody has asked for it; "": it is everybody's
+	lane string // lane in which an operator requested the run; "" for the baseline
 }
 
-// Claim is the document of an item: who runs it, or ran it last. It changes by
-// compare-and-set alone, so that one process at a time has the item.
+// Claim is the document of a shard. It names the process that runs the shard, or ran it last.
+// Claims change only by compare-and-set, so that one process at a time has the shard.
 type Claim struct {
 	Token   int64     `yaml:"token"`             // of the newest start; each start has a greater one
-	Fire    time.Time `yaml:"fire"`              // the newest fire that was begun, or passed over
-	Lane    string    `yaml:"lane,omitempty"`    // in which somebody had the newest start made; "": none
-	InLane  time.Time `yaml:"inLane,omitempty"`  // as Fire, of runs in lanes: neither keeps the other back
-	Running bool      `yaml:"running,omitempty"` // since then, by By
-	By      string    `yaml:"by"`                // the process, by its [Member].ID
-	Host    string    `yaml:"host,omitempty"`    // where it runs, for people
-	Beat    int64     `yaml:"beat,omitempty"`    // renewals of this start
-	Nonce   string    `yaml:"nonce,omitempty"`   // makes the document differ from all others
+	Fire    time.Time `yaml:"fire"`              // newest trigger time that was started or skipped
+	Lane    string    `yaml:"lane,omitempty"`    // lane of the newest start; "" for the baseline
+	InLane  time.Time `yaml:"inLane,omitempty"`  // like Fire, for runs in lanes; the two do not delay each other
+	Running bool      `yaml:"running,omitempty"` // the process in By is running the shard
+	By      string    `yaml:"by"`                // [Member].ID of the process
+	Host    string    `yaml:"host,omitempty"`    // host of the process, for operators
+	Beat    int64     `yaml:"beat,omitempty"`    // number of renewals since the start
+	Nonce   string    `yaml:"nonce,omitempty"`   // makes the document unique
 }
 
-// ParseClaim reads the document of an item; "" is that of one that never ran.
+// ParseClaim parses the document of a shard. An empty document is the claim of a shard that has
+// never run.
 func ParseClaim(text string) (c Claim, err error) {
 	if text == "" {
 		return c, nil
@@ -55,15 +56,15 @@ func ParseClaim(text string) (c Claim, err error) {
 	return c, nil
 }
 
-// document renders the claim under a new nonce.
+// document returns the claim as text, with a new nonce.
 func (c Claim) document(nonce string) (string, error) {
 	c.Nonce = nonce
 	return sdk.Render(c)
 }
 
-// begun is the claim of a process that starts the item for a fire. Tokens are
-// milliseconds since 1970 or the next number after the last one, whichever is
-// more: they also grow where claims were lost, or set back with a backup.
+// begun returns the claim of a process that starts the shard for a trigger time. The token is the
+// current time in milliseconds since 1970, or the last token + 1 if that is greater. Tokens
+// therefore also grow after claims were lost or restored from a backup.
 func (c Claim) begun(f fire, self Member, now time.Time) Claim {
 	next := Claim{
 		Token: max(c.Token+1, now.UnixMilli()), Fire: c.Fire, InLane: c.InLane, Lane: f.lane, Running: true, By: self.ID, Host: self.Host,
@@ -71,7 +72,8 @@ func (c Claim) begun(f fire, self Member, now time.Time) Claim {
 	return next.passed(f)
 }
 
-// fired is the newest fire that was begun, of those by time or of those in lanes.
+// fired returns the newest trigger time that was started: in lanes, or in the baseline if lane is
+// "".
 func (c Claim) fired(lane string) time.Time {
 	if lane != "" {
 		return c.InLane
@@ -79,7 +81,7 @@ func (c Claim) fired(lane string) time.Time {
 	return c.Fire
 }
 
-// passed is the claim when a fire and all before it are done with.
+// passed returns the claim with all trigger times up to f marked as handled.
 func (c Claim) passed(f fire) Claim {
 	if f.lane != "" {
 		c.InLane = f.at.UTC()
@@ -89,36 +91,36 @@ func (c Claim) passed(f fire) Claim {
 	return c
 }
 
-// renewed is the claim of a process that still runs the item.
+// renewed returns the claim after one more renewal.
 func (c Claim) renewed() Claim {
 	c.Beat++
 	return c
 }
 
-// ended is the claim when the run is over.
+// ended returns the claim after the end of the run.
 func (c Claim) ended() Claim {
 	c.Running = false
 	return c
 }
 
-// move is what a process does about an item that it is to run for a fire.
+// move is the next step of a process for a shard and a trigger time.
 type move int
 
 const (
-	rest  move = iota // the fire was begun, and nobody runs the item
-	start             // begin to run it
-	wait              // somebody runs it: look again later
-	free              // who ran it is dead, and the fire is not begun again: end the claim
+	rest  move = iota // nothing to do: the run was started, and the shard is not running
+	start             // start the run
+	wait              // another process runs the shard: check again later
+	free              // the process that ran the shard is dead, and its run is not repeated: end the claim
 )
 
-// next decides the move. still is how long this process, by its own clock, has
-// seen the very same claim. again says that a fire whose process died is begun
-// once more. The process itself runs nothing of the item: a claim that says so is
-// of a run whose end could not be written.
+// next returns the next step for the trigger time due. still is how long this process has seen the
+// same claim, by its own clock. again is true if a run whose process died is repeated. The process
+// self does not run the shard now: a claim that says so belongs to a run whose end could not be
+// written.
 //
-// Fires by time and those in lanes leave each other's claims alone unless they need the
-// item. Then a lane also waits for a fire that is to be begun once more, and for somebody
-// to replace a claim that nobody can read.
+// Runs in the baseline and runs in lanes do not change each other's claims unless they need the
+// shard. If they do, a run in a lane also waits for a run that must be repeated, and for an
+// unreadable claim to be replaced.
 func (c Claim) next(due fire, self string, still time.Duration, again bool) move {
 	owed, same := c.fired(due.lane).Before(due.at), c.Lane == due.lane
 	again = again && c.By != self

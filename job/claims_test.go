@@ -5,14 +5,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A claim whose answer is lost may be there all the same. If the item goes to another
-// process then, that one has the fire.
+// TestClaimWithoutAnswer checks a claim that was written although its publisher got no answer. If
+// the shard then moves to another process, that process must run it.
 func TestClaimWithoutAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.start("b1", sdk.Blue, minutely, 8)
 		w.start("g1", sdk.Green, minutely, 8)
 		time.Sleep(30 * time.Second)
@@ -38,11 +39,12 @@ func TestClaimWithoutAnswer(t *testing.T) {
 	})
 }
 
-// What is read may be older than the claim of the process itself, just when the end of
-// a run could not be written: it is neither begun again nor left as it is.
+// TestOldClaims covers reads that return a version from before the process's own claim, at the
+// moment when the end of a run could not be written. The shard must neither run again nor stay
+// claimed.
 func TestOldClaims(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.lasts(0)
 		p := w.start("b1", sdk.Blue, minutely, 4)
 		time.Sleep(30 * time.Second)
@@ -51,12 +53,12 @@ func TestOldClaims(t *testing.T) {
 		p.mu.Lock()
 		p.lag = 3 * time.Second
 		p.mu.Unlock()
-		for range 60 {
+		for range soak.Pick(15, 60) {
 			time.Sleep(time.Until(minutely.Next(time.Now())))
 			p.loses(0.5)
 			time.Sleep(100 * time.Millisecond)
 			p.loses(0)
-			w.move(sdk.Registered, sdk.Full) // so that no next attempt puts it right
+			w.move(sdk.Registered, sdk.Full) // so that no later attempt repairs the claim
 			time.Sleep(20 * time.Second)
 			for i := range 4 {
 				text, _ := w.memory.Load(t.Context(), ItemDataID("order", "settle", i))
@@ -72,10 +74,11 @@ func TestOldClaims(t *testing.T) {
 	})
 }
 
-// Nobody knows what had been begun under a claim that cannot be read.
+// TestBrokenClaimBeginsNothingTwice checks that an unreadable claim does not cause a second run,
+// because no process knows which runs were started under it.
 func TestBrokenClaimBeginsNothingTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		hourly := Every(time.Hour)
 		b1 := w.start("b1", sdk.Blue, hourly, 1)
 		time.Sleep(time.Hour + 30*time.Second)
@@ -93,10 +96,10 @@ func TestBrokenClaimBeginsNothingTwice(t *testing.T) {
 	})
 }
 
-// A person's clock may be ahead of that of a process.
+// TestAskedAhead requests a run with a clock that is ahead of that of the process.
 func TestAskedAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.start("b1", sdk.Blue, Every(time.Hour), 1, WithClock(func() time.Time { return time.Now().Add(-3 * time.Second) }))
 		time.Sleep(30 * time.Minute)
 		asked := time.Now()

@@ -1,9 +1,10 @@
-// Package job runs timed jobs that obey the release.
+// Package job runs timed jobs that follow the rules of a release.
 //
-// A job is divided into items. At each fire time every item is run once, by one
-// process of the colours that are at stage full: [Assign] spreads the items over
-// them, and a claim that changes by compare-and-set has the last word. A drained
-// colour starts nothing, whatever the cause; what runs there ends in its own time,
-// and the agent report says when nothing does any more. Processes in a lane run what
-// somebody has asked for there.
+// A job is divided into shards (type [Item]). At each trigger time, every shard runs once, on one
+// process of a colour at stage full. [Assign] distributes the shards over these processes, and a
+// claim that is written by compare-and-set ensures that only one process runs a shard.
+//
+// A drained colour starts no runs, whatever their cause. Its running shards finish, and the agent
+// report of the process shows when none is left. Processes in a lane run a job only when an
+// operator requests a run in that lane.
 package job

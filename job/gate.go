@@ -15,40 +15,40 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Errors of starting something.
+// Errors of starting work.
 var (
-	// ErrClosed says that this process must not start anything: its colour is not at
-	// stage full, it is in a lane, or the rules were not read yet.
+	// ErrClosed reports that this process must not start work: its colour is not at stage full, it
+	// is in a lane, or the rules have not been read yet.
 	ErrClosed = errors.New("the gate is closed")
-	// ErrPanic wraps what a run panicked with.
+	// ErrPanic wraps the value with which a run panicked.
 	ErrPanic = errors.New("panic")
 )
 
-// spanScope names this package to OpenTelemetry.
+// spanScope is the name of this package in OpenTelemetry.
 const spanScope = "github.com/bluegreen-go/bluegreen/job"
 
-// Gate lets something start only while the traffic rules have this process's
-// colour at stage full, and counts what runs. It is all that a program with a
-// scheduler of its own needs; [New] has one inside. It costs no goroutine, and
-// closes with the rules themselves. Its methods may be called concurrently.
+// Gate allows work to start only while the colour of this process is at stage full, and counts the
+// active work. Use it in a program that has its own scheduler; jobs of [New] contain a gate. A gate
+// needs no goroutine and closes at the moment when the process applies the rules. Its methods may
+// be called concurrently.
 type Gate struct {
 	name   string
 	tracer *tracing.Tracer
 	client *sdk.Client
 	self   sdk.Identity
-	laned  bool // it opens in a lane, too
+	laned  bool // also opens in a lane
 
 	mu      sync.Mutex
 	running int64
 	starts  int64
 	refused int64
 	stopped bool          // by the shutdown
-	idle    chan struct{} // closed when nothing runs; nil unless somebody waits
+	idle    chan struct{} // closed when no work is active; nil unless stop waits for it
 }
 
-// NewGate returns the gate of something that is started now and then, and adds it
-// under that name to the report of the process, as a job. The client's shutdown
-// closes it and waits for what runs. Of the options it takes [WithLanes].
+// NewGate returns a gate for work that starts from time to time. The agent report of the process
+// lists it as a job with the given name. The shutdown of the client closes the gate and waits for
+// active work. The only option that applies to gates is [WithLanes].
 func NewGate(tracer *tracing.Tracer, name string, opts ...Option) *Gate {
 	g := newGate(tracer, name, newConfig(opts).lanes)
 	g.client.AddPart(sdk.KindJob, gatePart{g})
@@ -61,8 +61,8 @@ func newGate(tracer *tracing.Tracer, name string, laned bool) *Gate {
 	return &Gate{name: name, tracer: tracer, client: client, self: client.Identity(), laned: laned}
 }
 
-// Enter asks for leave to start. The caller calls leave when what it started is
-// over. The error is an [ErrClosed] that says why not.
+// Enter requests permission to start work. The caller must call leave when the work is finished. If
+// the gate is closed, Enter returns an [ErrClosed] with the reason.
 func (g *Gate) Enter() (leave func(), err error) {
 	if err := g.enter(); err != nil {
 		return nil, err
@@ -74,8 +74,8 @@ func (g *Gate) Enter() (leave func(), err error) {
 	return sync.OnceFunc(g.leave), nil
 }
 
-// enter counts something as running, unless the gate is closed. Who sees a closed
-// gate and nothing running has missed nothing: both are under the lock.
+// enter counts one more running unit of work, unless the gate is closed. The check and the count
+// are under the same lock, so a closed gate without running work cannot hide a start.
 func (g *Gate) enter() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -87,7 +87,7 @@ func (g *Gate) enter() error {
 	return nil
 }
 
-// proceed counts what has entered as started, unless the gate was closed since.
+// proceed counts work that has entered as started, unless the gate was closed in the meantime.
 func (g *Gate) proceed() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -99,7 +99,7 @@ func (g *Gate) proceed() error {
 	return nil
 }
 
-// close closes the gate for good.
+// close closes the gate permanently.
 func (g *Gate) close() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -120,14 +120,14 @@ func (g *Gate) leave() {
 	}
 }
 
-// Open returns nil if something may start now, else an [ErrClosed] that says why not.
+// Open returns nil if work may start now, and otherwise an [ErrClosed] with the reason.
 func (g *Gate) Open() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.shut()
 }
 
-// shut says why nothing may start; g.mu is held.
+// shut returns the reason why no work may start, or nil. The caller holds g.mu.
 func (g *Gate) shut() error {
 	if g.stopped {
 		return fmt.Errorf("%s: %w: the process is stopping", g.name, ErrClosed)
@@ -150,7 +150,7 @@ func (g *Gate) shut() error {
 	return fmt.Errorf("%s: %w: %s is at stage %s in channel %s, revision %d", g.name, ErrClosed, g.self.Color, stage, ch.Name, ch.Revision)
 }
 
-// outOfLane says why nothing starts in a process of a lane; "" if something may.
+// outOfLane returns the reason why no work may start in a process that is in a lane, or "".
 func (g *Gate) outOfLane(rules *sdk.Rules) string {
 	if why := rules.LaneProblem(g.self); why != "" {
 		return why
@@ -164,10 +164,10 @@ func (g *Gate) outOfLane(rules *sdk.Rules) string {
 	return ""
 }
 
-// work is what the gate tells of itself in a channel.
+// work returns the state of the gate for the agent report.
 func (g *Gate) work(ch *sdk.Channel) sdk.Work {
 	w := sdk.Work{Name: g.name}
-	if now := g.client.Rules().Channel(ch.Name); now != nil { // before what follows from it
+	if now := g.client.Rules().Channel(ch.Name); now != nil { // read the revision before the state that depends on it
 		w.Revision = now.Revision
 	}
 	g.mu.Lock()
@@ -184,18 +184,18 @@ func (g *Gate) work(ch *sdk.Channel) sdk.Work {
 	return w
 }
 
-// gatePart is a gate as the client sees it.
+// gatePart reports a gate to the client.
 type gatePart struct{ *Gate }
 
 var _ sdk.Worker = gatePart{}
 
-// Behind implements [sdk.Part]: a gate is never behind.
+// Behind implements [sdk.Part]. It returns nil, because a gate applies new rules immediately.
 func (g gatePart) Behind(*sdk.Channel) []string { return nil }
 
 // Work implements [sdk.Worker].
 func (g gatePart) Work(ch *sdk.Channel) []sdk.Work { return []sdk.Work{g.work(ch)} }
 
-// stop closes the gate for good and waits until nothing runs.
+// stop closes the gate permanently and waits until no work is active.
 func (g *Gate) stop(ctx context.Context) error {
 	g.close()
 	g.mu.Lock()
@@ -217,10 +217,9 @@ func (g *Gate) stop(ctx context.Context) error {
 	}
 }
 
-// Func returns f as other schedulers take it: it runs f if the gate is open, and
-// else does nothing. The context that f gets begins a request, whose decisions and
-// trace go with the calls and messages that f makes. An error and a panic of f are
-// logged.
+// Func returns a function for other schedulers. It calls f if the gate is open, and does nothing
+// otherwise. f runs inside a new request: the calls and messages that f sends carry the request's
+// decisions and trace. Errors and panics of f are logged.
 //
 //	c.AddFunc("@hourly", gate.Func(report))                                           // robfig/cron
 //	s.NewJob(gocron.DurationJob(time.Hour), gocron.NewTask(gate.Func(report))) // go-co-op/gocron
@@ -238,8 +237,8 @@ func (g *Gate) Func(f func(context.Context) error) func() {
 	}
 }
 
-// call runs f as the root of a request in a lane, "" for none, and in a span of its own.
-// A panic becomes an error.
+// call runs f as the root of a request in a lane, or in the baseline if lane is "", and in its own
+// span. It returns a panic as an error.
 func (g *Gate) call(ctx context.Context, lane string, attributes sdk.Attributes, f func(context.Context) error) (err error) {
 	ctx, span := otel.Tracer(spanScope).Start(ctx, "job "+g.name, trace.WithNewRoot())
 	defer span.End()

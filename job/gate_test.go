@@ -9,14 +9,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// A program with a scheduler of its own.
+// TestGate covers a program that has its own scheduler.
 func TestGate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.source.SetError(errors.New("no connection"))
 		client := w.client("own", sdk.Blue)
 		gate := NewGate(tracing.New(client), "report")
@@ -33,7 +34,7 @@ func TestGate(t *testing.T) {
 			t.Errorf("before the rules were read: %v", err)
 		}
 		w.source.SetError(nil)
-		time.Sleep(time.Second) // for the client to ask again
+		time.Sleep(time.Second) // until the client has read the rules again
 		go run()
 		synctest.Wait()
 		if d := tracing.FromContext(t.Context()); d != nil || ran.Load() != 1 || colors == "" {
@@ -58,13 +59,13 @@ func TestGate(t *testing.T) {
 	})
 }
 
-// A thousand idle jobs are closed as soon as the process knows the rules.
+// TestManyJobsClose checks that hundreds of idle jobs close as soon as the process knows the rules.
 func TestManyJobsClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		client := w.client("b1", sdk.Blue)
 		tracer := tracing.New(client)
-		jobs := make([]*Job, 1000)
+		jobs := make([]*Job, soak.Pick(200, 1000))
 		for i := range jobs {
 			var err error
 			jobs[i], err = New(tracer, "job"+strconv.Itoa(i), Cron("0 0 1 1 *"), 1, func(context.Context, Item) error { return nil })
@@ -89,7 +90,7 @@ func TestManyJobsClose(t *testing.T) {
 
 func TestShutdownWaitsAndStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		p := w.start("b1", sdk.Blue, minutely, 2)
 		w.lasts(time.Hour)
 		time.Sleep(90 * time.Second)
@@ -111,9 +112,9 @@ func TestShutdownWaitsAndStops(t *testing.T) {
 	})
 }
 
-// Where no documents are written for the runs, a colour is drained all the same.
+// TestWithoutClaims checks that a colour is drained even if no claims are written.
 func TestWithoutClaims(t *testing.T) {
-	inWorld(t, 4, func(t *testing.T, w *world) {
+	inWorld(t, 4, func(t *testing.T, w *testService) {
 		time.Sleep(5 * time.Minute)
 		if n := w.writes(); n > 3 {
 			t.Errorf("%d documents written", n)
@@ -128,14 +129,15 @@ func TestWithoutClaims(t *testing.T) {
 	}, WithoutClaims())
 }
 
-// A shutdown waits for what runs behind a gate, as long as it may.
+// TestGateHoldsUpTheShutdown checks that a shutdown waits for the work behind a gate until its
+// deadline.
 func TestGateHoldsUpTheShutdown(t *testing.T) {
 	for _, tt := range []struct {
 		limit time.Duration
 		ends  bool
 	}{{10 * time.Second, false}, {10 * time.Minute, true}} {
 		synctest.Test(t, func(t *testing.T) {
-			client := newWorld(t).client("own", sdk.Blue)
+			client := newTestService(t).client("own", sdk.Blue)
 			if err := client.WaitLoaded(t.Context()); err != nil {
 				t.Fatal(err)
 			}

@@ -6,22 +6,22 @@ import (
 	"time"
 )
 
-// item is what a process knows of one.
+// item is the state of a shard as this process knows it.
 type item struct {
 	number int
 
 	mu    sync.Mutex
-	busy  bool      // an attempt is under way; only it changes what follows
-	text  string    // the document as it was read or written last
-	claim Claim     // what it says
-	since time.Time // when the text was first seen
-	fresh bool      // it was read or written since anybody else is known to have changed it
-	after time.Time // when the next attempt may be made
+	busy  bool      // an attempt is active; only that attempt changes the fields below
+	text  string    // document as last read or written
+	claim Claim     // parsed from text
+	since time.Time // when this process first saw the text
+	fresh bool      // text was read or written after the last known change by another process
+	after time.Time // earliest time of the next attempt
 
-	stop context.CancelCauseFunc // of the run; guarded by the job's mu
+	stop context.CancelCauseFunc // ends the active run; guarded by the job's mu
 }
 
-// item returns what is known of an item.
+// item returns the state of a shard and creates it if necessary.
 func (j *Job) item(number int) *item {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -31,14 +31,14 @@ func (j *Job) item(number int) *item {
 	return j.items[number]
 }
 
-// seen returns the claim, and for how long it has been the same.
+// seen returns the claim and how long it has been unchanged.
 func (it *item) seen() (Claim, time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	return it.claim, time.Since(it.since)
 }
 
-// saw takes over what the document says.
+// saw stores the document and its claim after they were read or written.
 func (it *item) saw(text string, c Claim) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
@@ -48,29 +48,30 @@ func (it *item) saw(text string, c Claim) {
 	it.fresh = true
 }
 
-// isFresh reports whether the document need not be read again before it is replaced.
+// isFresh reports whether the document can be replaced without reading it again.
 func (it *item) isFresh() bool {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	return it.fresh
 }
 
-// stale says that the document may have changed.
+// stale marks the document as possibly changed.
 func (it *item) stale() {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	it.fresh = false
 }
 
-// document is the text that is known.
+// document returns the text of the document as last read or written.
 func (it *item) document() string {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	return it.text
 }
 
-// take marks the item as busy if an attempt for a fire makes sense now; else it says
-// when one may; 0 is when something changes. Fires up to since are done with.
+// take marks the shard as busy and returns true if a run for the trigger time can be attempted now.
+// Otherwise it returns the delay until the next attempt; 0 means to wait for a change. Trigger
+// times up to since count as handled.
 func (it *item) take(due fire, since time.Time) (ok bool, wait time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
@@ -86,7 +87,7 @@ func (it *item) take(due fire, since time.Time) (ok bool, wait time.Duration) {
 	return true, 0
 }
 
-// release ends an attempt; the next may be made after a pause.
+// release ends an attempt and blocks the next one for the duration of pause.
 func (it *item) release(pause time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()

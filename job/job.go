@@ -13,27 +13,28 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Func runs an item. Its context ends when the item has to stop: see [context.Cause].
-// It begins a request, whose decisions and trace go with the calls and messages that
-// the function makes.
+// Func runs a shard. It must return when its context ends; [context.Cause] gives the reason. The
+// function runs inside a new request: the calls and messages that it sends carry the request's
+// decisions and trace.
 type Func func(ctx context.Context, item Item) error
 
-// Item is a run of one part of a job.
+// Item is one run of one shard of a job.
 type Item struct {
 	Job       string
-	Number    int    // 0 to Total-1
-	Total     int    // items of the job
-	Parameter string // see [WithParameters]
-	Fire      time.Time
-	// Token is greater than that of every earlier start of the item. A database that
-	// remembers the greatest it has seen can refuse a process that was frozen for so
-	// long that another one has taken the item over.
+	Number    int       // from 0 to Total-1
+	Total     int       // number of shards of the job
+	Parameter string    // see [WithParameters]
+	Fire      time.Time // trigger time
+	// Token is greater than the token of every earlier start of the shard. A database that stores
+	// the greatest token it has seen can reject writes of a process that was frozen for so long
+	// that another process has replaced it.
 	Token int64
-	Color sdk.Color // of this process
+	Color sdk.Color // colour of this process
 	Cause Cause
 }
 
-// Causes for which the context of a run ends, beside its own time.
+// Reasons why the context of a run ends, other than the timeout of [WithTimeout]. [context.Cause]
+// returns them.
 var (
 	ErrFenced   = errors.New("the claim could not be renewed: another process may take the item over")
 	ErrTaken    = errors.New("another process has taken the item over")
@@ -49,42 +50,44 @@ type Job struct {
 	run        Func
 	cfg        config
 	gate       *Gate
-	shared     Coordinator // the agreement and the members
-	claims     Coordinator // the items
+	shared     Coordinator // for the agreement and the members
+	claims     Coordinator // for the claims of the shards
 	self       Member
 	list       string // DataID of the job
 	log        *slog.Logger
 	began      time.Time
 
-	ctx    context.Context // ends when the job looks for nothing more to do
+	ctx    context.Context // ends when the job must start no more runs
 	cancel context.CancelFunc
-	runs   context.Context // ends when what runs has to stop
+	runs   context.Context // ends when the active runs must stop
 	cut    context.CancelCauseFunc
-	last   context.Context // ends when the shutdown has no more time
+	last   context.Context // ends when the time for the shutdown is over
 	over   context.CancelFunc
 	wake   chan struct{}
-	ended  chan struct{} // closed when nobody looks any more
-	slots  chan struct{} // held by who claims
+	ended  chan struct{} // closed when keep has returned
+	slots  chan struct{} // limits concurrent claims, see mostClaims
 	tries  sync.WaitGroup
 
 	mu        sync.Mutex
-	agreement *Agreement // the newest that was read or written
-	learned   time.Time  // when its revision was first seen
+	agreement *Agreement // newest one that this process has read or written
+	learned   time.Time  // when this process first saw its revision
 	items     []*item
-	pending   int64 // claims that are to be ended yet
+	pending   int64 // claims that this process still has to end
 	closed    time.Time
-	unfit     time.Time // since when no member has the definition that holds
+	unfit     time.Time // since when no member has the definition of the agreement
 	trouble   trouble
 	counts    Counts
+	missed    missed // last result of missedBetween
 }
 
-// mostClaims bounds how many items are claimed at a time.
+// mostClaims is how many shards a process claims at the same time.
 const mostClaims = 16
 
-// New runs a function for each item of a job, at the times of a schedule. The name
-// is that of the job in its service. What is wrong with the arguments is all named
-// in the error. The job runs until the client's shutdown (sdk.StopJobs), which waits
-// for the items that run.
+// New creates a job that calls run for each shard at the times of the schedule. The name identifies
+// the job within its service; items is the number of shards. The job runs until the client shuts
+// down: in phase sdk.StopJobs it waits for the active runs. It has one goroutine, and two more for
+// each active run: one calls run, the other renews the claim. If arguments are invalid, the error
+// lists all problems.
 func New(tracer *tracing.Tracer, name string, schedule Schedule, items int, run Func, opts ...Option) (*Job, error) {
 	cfg := newConfig(opts)
 	if err := cfg.check(name, schedule, items, run); err != nil {
@@ -114,8 +117,7 @@ func New(tracer *tracing.Tracer, name string, schedule Schedule, items int, run 
 	return j, nil
 }
 
-// keep looks what is to be done, whenever something has changed or its time has
-// come, until the job stops.
+// keep reconciles the job after each change and at each trigger time, until the job stops.
 func (j *Job) keep() {
 	defer close(j.ended)
 	defer j.gate.client.Subscribe(func(*sdk.Rules) { poke(j.wake) })()
@@ -127,7 +129,7 @@ func (j *Job) keep() {
 	}
 }
 
-// join puts the process on the list of members, and tries again until it is there.
+// join adds the process to the member list, with retries until it succeeds.
 func (j *Job) join() (leave func()) {
 	for pauses := backoff(); j.ctx.Err() == nil; {
 		ctx, cancel := context.WithTimeout(j.ctx, askLimit)
@@ -148,11 +150,11 @@ func (j *Job) join() (leave func()) {
 	return func() {}
 }
 
-// watch has the loop look again when the agreement or the members change.
+// watch triggers a reconciliation when the agreement or the members change.
 func (j *Job) watch() (stop func()) {
 	stops := []func(){}
 	doc, err := j.shared.Watch(j.list, func(text string) {
-		if a, err := ParseAgreement(text); err == nil && a != nil { // a person may have asked for a run
+		if a, err := ParseAgreement(text); err == nil && a != nil { // an operator may have requested a run
 			if was := j.known(); was == nil || a.Revision > was.Revision {
 				j.learn(a)
 			}
@@ -176,8 +178,8 @@ func (j *Job) watch() (stop func()) {
 	}
 }
 
-// stop ends the job: nothing starts any more, and what runs has until shortly before
-// the end of ctx.
+// stop ends the job: it starts no more runs, and active runs have until shortly before the deadline
+// of ctx.
 func (j *Job) stop(ctx context.Context) error {
 	j.gate.close()
 	j.cancel()
@@ -210,7 +212,7 @@ func poke(c chan struct{}) {
 	}
 }
 
-// backoff returns growing pauses.
+// backoff returns a function that returns increasing delays.
 func backoff() func() time.Duration {
 	next := firstPause
 	return func() time.Duration {
@@ -220,12 +222,12 @@ func backoff() func() time.Duration {
 	}
 }
 
-// soon is how long before the end of a shutdown what still runs is told to stop.
+// soon is how long before the end of a shutdown the contexts of active runs end.
 const soon = 2 * time.Second
 
-// Times of requests to the coordinator.
+// Timeout and retry delays for requests to the coordinator.
 const (
-	askLimit   = 5 * time.Second // for one of them
+	askLimit   = 5 * time.Second // for a single request
 	firstPause = 250 * time.Millisecond
 	longPause  = 10 * time.Second
 )

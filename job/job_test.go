@@ -9,16 +9,17 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// inWorld runs a test in fake time, with two blue and two green processes that fire
-// each minute. Nothing may be wrong with what ran in the end.
-func inWorld(t *testing.T, items int, f func(t *testing.T, w *world), opts ...Option) {
+// inWorld runs a test in fake time, with two blue and two green processes whose job runs each
+// minute. At the end it checks the log of all runs.
+func inWorld(t *testing.T, items int, f func(t *testing.T, w *testService), opts ...Option) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		for _, p := range []struct {
 			name  string
 			color sdk.Color
@@ -35,8 +36,9 @@ func inWorld(t *testing.T, items int, f func(t *testing.T, w *world), opts ...Op
 
 var minutely = Every(time.Minute)
 
-// starts returns what was begun since a time, those of a colour if one is given.
-func (w *world) starts(since time.Time, of ...sdk.Color) (all []joblog.Entry) {
+// starts returns the runs that were started since a time. If a colour is given, it returns only
+// those of that colour.
+func (w *testService) starts(since time.Time, of ...sdk.Color) (all []joblog.Entry) {
 	for _, e := range w.log.Entries() {
 		if !e.End && !e.At.Before(since) && (len(of) == 0 || e.Color == of[0].String()) {
 			all = append(all, e)
@@ -46,7 +48,7 @@ func (w *world) starts(since time.Time, of ...sdk.Color) (all []joblog.Entry) {
 }
 
 func TestEachFireOnce(t *testing.T) {
-	inWorld(t, 8, func(t *testing.T, w *world) {
+	inWorld(t, 8, func(t *testing.T, w *testService) {
 		from := time.Now()
 		time.Sleep(30 * time.Minute)
 		w.fires(minutely, 8, from, time.Now().Add(-5*time.Second))
@@ -54,17 +56,17 @@ func TestEachFireOnce(t *testing.T) {
 		if runs != 8*30 {
 			t.Errorf("%d runs", runs)
 		}
-		if writes > 2*runs+len(w.procs) { // those that are more: the agreement, while processes came
+		if writes > 2*runs+len(w.procs) { // the agreement was also written while processes joined
 			t.Errorf("%d documents written for %d runs, want two for each", writes, runs)
 		}
 	})
 }
 
 func TestDrain(t *testing.T) {
-	inWorld(t, 8, func(t *testing.T, w *world) {
+	inWorld(t, 8, func(t *testing.T, w *testService) {
 		w.lasts(90 * time.Second)
 		from := time.Now()
-		time.Sleep(time.Minute) // all items run
+		time.Sleep(time.Minute) // until all shards are running
 		w.move(sdk.Registered, sdk.Full)
 		blue := w.procs["b1"]
 		if s := blue.job.Status(); s.State != Draining || s.Running == 0 {
@@ -83,7 +85,7 @@ func TestDrain(t *testing.T) {
 			t.Errorf("when they are over, blue reports %+v", work)
 		}
 		w.stop(blue)
-		w.start("b3", sdk.Blue, minutely, 8) // born drained
+		w.start("b3", sdk.Blue, minutely, 8) // starts while its colour is drained
 		time.Sleep(10 * time.Minute)
 		w.rules.Drained[0].To = time.Now()
 		w.move(sdk.Full, sdk.Full)
@@ -99,7 +101,7 @@ func TestDrain(t *testing.T) {
 }
 
 func TestConsumingRunsNothing(t *testing.T) {
-	inWorld(t, 8, func(t *testing.T, w *world) {
+	inWorld(t, 8, func(t *testing.T, w *testService) {
 		w.move(sdk.Consuming, sdk.Full)
 		from := time.Now()
 		time.Sleep(10 * time.Minute)
@@ -110,15 +112,15 @@ func TestConsumingRunsNothing(t *testing.T) {
 	})
 }
 
-// A drain at the very moment of a fire loses none of it.
+// TestDrainAtTheFire checks that a drain at the moment of a trigger time loses no run.
 func TestDrainAtTheFire(t *testing.T) {
 	for _, off := range []time.Duration{-time.Millisecond, 0, time.Millisecond, 50 * time.Millisecond, 300 * time.Millisecond} {
-		inWorld(t, 16, func(_ *testing.T, w *world) {
+		inWorld(t, 16, func(_ *testing.T, w *testService) {
 			for _, p := range w.procs {
 				p.slow(200 * time.Millisecond)
 			}
 			from := time.Now()
-			for i := range 20 {
+			for i := range soak.Pick(6, 20) {
 				time.Sleep(time.Until(minutely.Next(time.Now())) + off)
 				if i%2 == 0 {
 					w.move(sdk.Registered, sdk.Full)
@@ -134,7 +136,7 @@ func TestDrainAtTheFire(t *testing.T) {
 }
 
 func TestStopHandsOver(t *testing.T) {
-	inWorld(t, 8, func(_ *testing.T, w *world) {
+	inWorld(t, 8, func(_ *testing.T, w *testService) {
 		from := time.Now()
 		for i := range 10 {
 			time.Sleep(time.Until(minutely.Next(time.Now())) - time.Duration(i)*time.Millisecond)
@@ -152,10 +154,10 @@ func TestKill(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		opts []Option
-		want int // starts for the fire
+		want int // number of starts for the trigger time
 	}{{"next fire", nil, 8}, {"failover", []Option{WithFailover()}, 10}} {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, 8, func(t *testing.T, w *world) {
+			inWorld(t, 8, func(t *testing.T, w *testService) {
 				w.rules.Again = len(tt.opts) > 0
 				w.lasts(20 * time.Second)
 				from := time.Now()
@@ -174,10 +176,10 @@ func TestKill(t *testing.T) {
 	}
 }
 
-// Who cannot renew his claims stops before others take them over, and goes on when
-// he can again.
+// TestFence checks a process that cannot renew its claims. It stops its runs before other processes
+// take the shards over, and continues when the coordinator is reachable again.
 func TestFence(t *testing.T) {
-	inWorld(t, 8, func(t *testing.T, w *world) {
+	inWorld(t, 8, func(t *testing.T, w *testService) {
 		w.lasts(50 * time.Minute)
 		time.Sleep(40 * time.Second)
 		lost := w.procs["b1"]
@@ -208,7 +210,7 @@ func TestFence(t *testing.T) {
 }
 
 func TestHoldAndManual(t *testing.T) {
-	inWorld(t, 4, func(t *testing.T, w *world) {
+	inWorld(t, 4, func(t *testing.T, w *testService) {
 		admin := NewAdmin(w.memory, "order")
 		if err := admin.Hold(t.Context(), "settle", NoteOf("ann", "month's end")); err != nil {
 			t.Fatal(err)
@@ -251,10 +253,10 @@ func TestLongRuns(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		opts []Option
-		want time.Duration // from one start to the next
+		want time.Duration // time between two starts
 	}{{"misfire", nil, 90 * time.Second}, {"without", []Option{WithoutMisfire()}, 2 * time.Minute}} {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, 1, func(t *testing.T, w *world) {
+			inWorld(t, 1, func(t *testing.T, w *testService) {
 				w.lasts(90 * time.Second)
 				time.Sleep(10 * time.Minute)
 				starts := w.starts(time.Time{})
@@ -268,11 +270,11 @@ func TestLongRuns(t *testing.T) {
 	}
 }
 
-// New code with another number of items takes over when the old code is drained, and
-// not before.
+// TestTwoDefinitions checks that new code with another number of shards starts to run the job only
+// when the old code is drained.
 func TestTwoDefinitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.start("g1", sdk.Green, minutely, 4)
 		time.Sleep(30 * time.Second)
 		w.start("b1", sdk.Blue, minutely, 6)
@@ -297,7 +299,7 @@ func TestTwoDefinitions(t *testing.T) {
 }
 
 func TestEditedClaim(t *testing.T) {
-	inWorld(t, 2, func(t *testing.T, w *world) {
+	inWorld(t, 2, func(t *testing.T, w *testService) {
 		time.Sleep(40 * time.Second)
 		id := ItemDataID("order", "settle", 0)
 		text, _ := w.memory.Load(t.Context(), id)
@@ -306,13 +308,13 @@ func TestEditedClaim(t *testing.T) {
 		}
 		from := time.Now()
 		time.Sleep(5 * time.Minute)
-		w.fires(minutely, 2, from.Add(time.Minute), time.Now().Add(-time.Second)) // one is late, or left out
+		w.fires(minutely, 2, from.Add(time.Minute), time.Now().Add(-time.Second)) // one run may be late or missing
 	})
 }
 
 func TestBadArguments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		p := w.start("b1", sdk.Blue, minutely, 1)
 		run := func(context.Context, Item) error { return nil }
 		for _, tt := range []struct {
@@ -348,7 +350,7 @@ func TestBadArguments(t *testing.T) {
 
 func TestPanicIsAnError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		p := w.start("b1", sdk.Blue, minutely, 1)
 		j, err := New(p.job.gate.tracer, "odd", minutely, 2, func(_ context.Context, it Item) error {
 			if it.Number == 0 {
@@ -367,10 +369,10 @@ func TestPanicIsAnError(t *testing.T) {
 	})
 }
 
-// What a person asks for runs also long after the last fire.
+// TestManualBetweenFires checks that a requested run starts long after the last trigger time, too.
 func TestManualBetweenFires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.start("b1", sdk.Blue, Cron("CRON_TZ=UTC 0 2 * * *"), 2)
 		time.Sleep(30 * time.Hour)
 		asked := time.Now()
@@ -385,13 +387,13 @@ func TestManualBetweenFires(t *testing.T) {
 	})
 }
 
-// sluggish is a coordinator whose answer to the first renewal of a claim is taken up
-// late, as by a process that was frozen meanwhile. It takes no other renewal.
+// sluggish is a coordinator whose answer to the first renewal of a claim is processed late, as in a
+// process that was frozen. All further renewals fail.
 type sluggish struct {
 	*link
 
 	takes time.Duration
-	began time.Time // of that renewal
+	began time.Time // start of that renewal
 }
 
 func (s *sluggish) Publish(ctx context.Context, id, content, old string) error {
@@ -408,11 +410,11 @@ func (s *sluggish) Publish(ctx context.Context, id, content, old string) error {
 	return s.link.Publish(ctx, id, content, old)
 }
 
-// A renewal that has taken longer than the time to the next one is followed by that at
-// once: if it fails, the item has to stop in time as ever.
+// TestFenceAfterSlowRenewal covers a renewal that takes longer than the interval between two
+// renewals. The next one follows immediately. If that fails, the run must still stop in time.
 func TestFenceAfterSlowRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.lasts(5 * time.Minute)
 		s := &sluggish{link: &link{server: w.memory}, takes: renewEvery + time.Second}
 		w.start("b1", sdk.Blue, minutely, 1, WithCoordinator(s), WithTimeout(10*time.Minute))
@@ -428,11 +430,11 @@ func TestFenceAfterSlowRenewal(t *testing.T) {
 	})
 }
 
-// What runs on a drained colour is told to end after the limit, and is overdue until it
-// does.
+// TestDrainLimit checks that the contexts of runs on a drained colour end after the limit, and that
+// the job is overdue until the runs return.
 func TestDrainLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.lasts(time.Hour)
 		w.heed.Store(int64(2 * time.Minute))
 		blue := w.start("b1", sdk.Blue, minutely, 2, WithDrainLimit(5*time.Minute))
@@ -460,13 +462,14 @@ func TestDrainLimit(t *testing.T) {
 	})
 }
 
-// A fire that could not begin at its time is left out where it would be too late.
+// TestStartingDeadline checks that a delayed run is dropped if it could start only after its
+// deadline.
 func TestStartingDeadline(t *testing.T) {
 	for _, tt := range []struct {
 		deadline time.Duration
 		want     int
 	}{{20 * time.Second, 0}, {40 * time.Second, 2}} {
-		inWorld(t, 2, func(t *testing.T, w *world) {
+		inWorld(t, 2, func(t *testing.T, w *testService) {
 			time.Sleep(time.Minute)
 			admin := NewAdmin(w.memory, "order")
 			if err := admin.Hold(t.Context(), "settle", NoteOf("ann", "")); err != nil {
@@ -483,4 +486,29 @@ func TestStartingDeadline(t *testing.T) {
 			}
 		}, WithStartingDeadline(tt.deadline))
 	}
+}
+
+// TestRestartsOfBothColours checks that each trigger time has one run while a release drains both
+// colours in turn and restarts their processes.
+func TestRestartsOfBothColours(t *testing.T) {
+	inWorld(t, 4, func(_ *testing.T, w *testService) {
+		from := time.Now()
+		restart := func(color sdk.Color, names ...string) {
+			for _, name := range names {
+				w.stop(w.procs[name])
+				time.Sleep(20 * time.Second)
+				w.start(name+"-new", color, minutely, 4)
+				time.Sleep(40 * time.Second)
+			}
+		}
+		w.move(sdk.Registered, sdk.Full)
+		restart(sdk.Blue, "b1", "b2")
+		w.move(sdk.Full, sdk.Full)
+		time.Sleep(90 * time.Second)
+		w.move(sdk.Full, sdk.Registered)
+		restart(sdk.Green, "g1", "g2")
+		w.move(sdk.Full, sdk.Full)
+		time.Sleep(3 * time.Minute)
+		w.fires(minutely, 4, from, time.Now().Add(-30*time.Second))
+	})
 }

@@ -7,16 +7,17 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// OwnersIn says which member runs each item, by [Member].ID, of a run that somebody has
-// asked for in a lane; "": nobody. They are the lane's own where it names the service and
-// any member is in it, else those of its parents, and in the end the baseline's. It is
-// written nowhere: the run is over soon, and all come to the same.
+// OwnersIn returns the member that runs each shard, by [Member].ID, for a run that an operator
+// requested in a lane; "" if there is none. If the lane names the service and has a member, its own
+// members run the shards. Otherwise the members of its parent lanes run them, and finally those of
+// the baseline. The result is not published: the run is short, and all processes compute the same
+// owners.
 func (a *Agreement) OwnersIn(lane string, rules *sdk.Rules, members []Member) []string {
 	return Assign(a.Job, a.Definition.Items, a.nodes(members, serving(rules, a.Service, lane, members), lane), nil)
 }
 
-// serving says which members may start the items of a job of a service: with lane "" when
-// their time comes, else when somebody has asked for a run in that lane.
+// serving returns a function that reports whether a member may start shards: at the times of the
+// schedule if lane is "", and otherwise for a run that was requested in that lane.
 func serving(rules *sdk.Rules, service, lane string, members []Member) func(Member) bool {
 	if lane != "" {
 		lane, _ = rules.ServingLane(lane, service, func(name string) bool {
@@ -28,8 +29,8 @@ func serving(rules *sdk.Rules, service, lane string, members []Member) func(Memb
 	}
 }
 
-// inLane is the newest run that somebody has asked for in a lane. It is the zero fire if
-// nobody did, or the lane takes no new requests.
+// inLane returns the newest run that was requested in a lane. It returns the zero fire if there is
+// none, or if the lane is closing or no longer exists.
 func (j *Job) inLane() fire {
 	a := j.known()
 	if a == nil || a.InLane == nil {
@@ -41,18 +42,19 @@ func (j *Job) inLane() fire {
 	return fire{a.InLane.At, a.InLane.Lane}
 }
 
-// due are the fires that have come and are not too late: the newest by time, and the
-// newest in a lane. In a process of a lane there is only the latter.
+// due returns the trigger times that have come and can still start: the newest one of the baseline
+// and the newest one in a lane. A process in a lane only returns the latter.
 func (j *Job) due(now time.Time) (all []fire) {
 	for _, f := range []fire{j.scheduled(now), j.inLane()} {
-		if !f.at.After(now) && now.Sub(f.at) <= j.patience() {
+		if !f.at.After(now) && now.Sub(f.at) <= j.startDeadline() {
 			all = append(all, f)
 		}
 	}
 	return all
 }
 
-// share begins those items of a fire that are this process's.
+// share starts the shards of a trigger time that this process owns. It returns the delay until the
+// next attempt.
 func (j *Job) share(a *Agreement, members []Member, due fire) (wait time.Duration) {
 	if a.Hold != nil || !a.fits(j.definition.String(), due.lane) {
 		return 0

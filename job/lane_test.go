@@ -16,8 +16,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Whoever is there: what fires by time is the baseline's, and each item of a run in a lane
-// has one owner, of the nearest lane that has anybody.
+// TestOwnersInLanes checks the owners for random members. Only the baseline runs shards by
+// schedule. For a run in a lane, each shard has one owner, in the nearest lane that has members.
 func TestOwnersInLanes(t *testing.T) {
 	index, err := sdk.ParseIndexStrict("{apiVersion: bluegreen/v1, revision: 1, channels: {shop: 1}, owners: {order: shop}, " +
 		"lanes: {f-1: {services: [order], parent: f-0}, f-0: {services: [order]}, f-2: {services: [stock]}}}")
@@ -66,8 +66,8 @@ func TestOwnersInLanes(t *testing.T) {
 	})
 }
 
-// asks has a run asked for in a lane, and returns what was begun for it soon after.
-func (w *world) asks(lane string) (by []string) {
+// asks requests a run in a lane and returns the processes that have started its shards within 3 s.
+func (w *testService) asks(lane string) (by []string) {
 	w.t.Helper()
 	from := time.Now()
 	if err := NewAdmin(w.memory, "order").Run(context.Background(), "settle", Note{At: from, By: "ann", Lane: lane}); err != nil {
@@ -86,7 +86,7 @@ func (w *world) asks(lane string) (by []string) {
 
 func TestRunInLane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.lanes = map[string]string{"f1": "f-1", "f2": "f-1", "p": "f-0", "s": "f-2"}
 		for _, name := range []string{"b", "f1", "f2", "p", "s"} {
 			w.start(name, map[string]sdk.Color{"b": sdk.Blue}[name], minutely, 2)
@@ -118,16 +118,17 @@ func TestRunInLane(t *testing.T) {
 	})
 }
 
-// A run in a lane and the fires of the schedule neither swallow nor overtake each other.
+// TestLaneBesideSchedule checks that a run in a lane and the runs of the schedule neither suppress
+// nor overlap each other.
 func TestLaneBesideSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.lanes = map[string]string{"f1": "f-1"}
 		w.start("b", sdk.Blue, minutely, 1)
 		w.start("f1", sdk.Neutral, minutely, 1)
-		w.lasts(70 * time.Second) // always a fire to make up for
+		w.lasts(70 * time.Second) // so that a run of the schedule is always overdue
 		time.Sleep(4*time.Minute + 50*time.Second)
-		asked := time.Now() // the next fire is begun before there is room for this one
+		asked := time.Now() // the next run of the schedule starts before the shard is free for this one
 		if got := w.asks("f-1"); len(got) != 0 {
 			t.Errorf("began beside the baseline's run on %s", got)
 		}
@@ -147,10 +148,10 @@ func TestLaneBesideSchedule(t *testing.T) {
 	})
 }
 
-// Who dies in a lane is followed by the next in order.
+// TestFailoverInLane checks that a run in a lane moves to the next owner when its process dies.
 func TestFailoverInLane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.rules.Again = true
 		w.lanes = map[string]string{"f1": "f-1", "f2": "f-1"}
 		hourly := Every(time.Hour)
@@ -177,11 +178,12 @@ func TestFailoverInLane(t *testing.T) {
 	})
 }
 
-// New code brings a job that nobody else has. Later it is everybody's, under the
-// definition that it has then, and the run in the lane was none of its fires.
+// TestJobOfLaneOnly covers a job that exists only in the new code of a lane. When the baseline gets
+// the job later, its own definition applies, and the run in the lane does not count as a run of the
+// schedule.
 func TestJobOfLaneOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.lanes = map[string]string{"f1": "f-1", "f2": "f-1"}
 		w.start("f1", sdk.Neutral, minutely, 3)
 		time.Sleep(10 * time.Minute)
@@ -216,7 +218,7 @@ func TestJobOfLaneOnly(t *testing.T) {
 
 func TestGateInLane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestService(t)
 		w.lanes = map[string]string{"f1": "f-1"}
 		ran := ""
 		run := func(ctx context.Context) error {
@@ -248,9 +250,10 @@ func TestGateInLane(t *testing.T) {
 	})
 }
 
-// What fires by time is in no lane, whoever it is done for.
+// TestScheduleIsInNoLane checks that runs of the schedule are in no lane, even if their attributes
+// match one.
 func TestScheduleIsInNoLane(t *testing.T) {
-	inWorld(t, 1, func(t *testing.T, w *world) {
+	inWorld(t, 1, func(t *testing.T, w *testService) {
 		time.Sleep(2 * time.Minute)
 		for _, e := range w.log.Entries() {
 			if e.Lane != "" {

@@ -16,22 +16,22 @@ import (
 
 var errCut = errors.New("no connection")
 
-// server is a memory that remembers what it held.
+// server is an in-memory coordinator that keeps all versions of its documents.
 type server struct {
 	Memory
 
-	flight sync.WaitGroup // requests that nobody may wait for any more
+	flight sync.WaitGroup // requests whose callers may have given up
 
 	mu   sync.Mutex
 	past map[string][]version // by document
 
-	// For tests that have to fail.
-	blind    bool // nothing is compared at a publish
-	fireless bool // claims are read without their fire
-	laneless bool // members are shown without their lane
+	// Faults for tests that must fail.
+	blind    bool // publishes overwrite without comparing
+	fireless bool // claims are read without their trigger time
+	laneless bool // members are listed without their lane
 }
 
-// version is a document as it was from a time on.
+// version is the content of a document from a time on.
 type version struct {
 	at   time.Time
 	text string
@@ -39,7 +39,7 @@ type version struct {
 
 var fireLine = regexp.MustCompile(`(?m)^fire: .*\n`)
 
-// shown is a text as it is read.
+// shown returns a document as readers see it.
 func (s *server) shown(text string) string {
 	if s.fireless {
 		return fireLine.ReplaceAllString(text, "")
@@ -62,8 +62,8 @@ func (s *server) asOf(id string, ago time.Duration) string {
 	return ""
 }
 
-// Publish implements [Coordinator]. As with Nacos, a document that somebody has
-// deleted is made anew.
+// Publish implements [Coordinator]. As with Nacos, it creates a deleted document again, whatever
+// the value of old.
 func (s *server) Publish(ctx context.Context, id, content, old string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,27 +92,27 @@ func (s *server) remove(id string) {
 	}
 }
 
-// link is a process's way to the server. As with nacos-sdk-go, what is published may
-// happen after the caller has given up.
+// link is the connection of one process to the server. As with nacos-sdk-go, a publish may still
+// take effect after its caller has given up.
 type link struct {
 	*server
 
 	mu     sync.Mutex
 	off    bool
-	delay  time.Duration        // of each request, at most
-	lose   float64              // share of publishes without an answer: they happen, happen later, or do not
-	lag    time.Duration        // how old may be what is read
-	met    map[string]time.Time // but not older than when a publish met another document, or one was pushed
+	delay  time.Duration        // maximum delay of a request
+	lose   float64              // fraction of publishes without an answer: they take effect, take effect later, or fail
+	lag    time.Duration        // maximum age of the content that Load returns
+	met    map[string]time.Time // last conflict or push of a document; Load returns no older content
 	writes int
-	missed map[string]func(string) // who is to be told of a document when the link is back
+	missed map[string]func(string) // callbacks for documents that changed while the link was down
 
 	list   string
 	member *Member
-	leave  func(context.Context) error // nil: it is not on the list
+	leave  func(context.Context) error // nil if the process is not on the list
 }
 
-// answerLimit is how long a request waits for an answer, and lateLimit how much later
-// it may happen all the same.
+// answerLimit is how long a request waits for an answer. lateLimit is the maximum delay with which
+// it may still take effect afterwards.
 const (
 	answerLimit = 3 * time.Second
 	lateLimit   = 20 * time.Second
@@ -137,21 +137,21 @@ func (l *link) isOff() bool {
 	return l.off
 }
 
-// slow makes each request take up to a time.
+// slow sets the maximum delay of a request.
 func (l *link) slow(most time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.delay = most
 }
 
-// loses has a share of publishes get no answer.
+// loses sets the fraction of publishes that get no answer.
 func (l *link) loses(share float64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.lose = share
 }
 
-// pass brings a request to the server.
+// pass simulates the way of a request to the server. It returns an error if the link is down.
 func (l *link) pass(ctx context.Context) error {
 	l.mu.Lock()
 	delay, calm := l.delay, l.delay == 0 && !l.off
@@ -235,7 +235,7 @@ func (l *link) publish(id, content, old string) error {
 	return err
 }
 
-// Watch implements [sdk.Source]: who is cut off is told later.
+// Watch implements [sdk.Source]. While the link is down, changes are delivered later.
 func (l *link) Watch(id string, changed func(string)) (func(), error) {
 	return l.server.Watch(id, func(text string) {
 		l.mu.Lock()
@@ -277,8 +277,7 @@ func (l *link) listed() bool {
 	return l.leave != nil
 }
 
-// vanish takes the process off the list, as the server does with one that it does
-// not hear any more.
+// vanish removes the process from the member list, as the server does when it has lost contact.
 func (l *link) vanish() {
 	l.mu.Lock()
 	leave := l.leave
@@ -289,7 +288,7 @@ func (l *link) vanish() {
 	}
 }
 
-// appear puts it there again, unless it has left.
+// appear adds the process to the member list again, unless it has left.
 func (l *link) appear() {
 	l.mu.Lock()
 	m, there := l.member, l.leave != nil
@@ -315,7 +314,7 @@ func (l *link) Members(ctx context.Context, list string) ([]Member, error) {
 	return members, err
 }
 
-// WatchMembers implements [Coordinator]: who is cut off is told nothing.
+// WatchMembers implements [Coordinator]. While the link is down, changes are dropped.
 func (l *link) WatchMembers(list string, changed func()) (func(), error) {
 	return l.server.WatchMembers(list, func() {
 		if !l.isOff() {

@@ -12,24 +12,24 @@ import (
 )
 
 const (
-	// lateAfter is from when on a run counts as made up for.
+	// lateAfter is the delay from which a run counts as late.
 	lateAfter = 3 * time.Second
-	// unfitFor is how long no member may have the definition that holds before
-	// another one takes its place: members come back one by one after an outage.
+	// unfitFor is how long no member may have the definition of the agreement before another
+	// definition replaces it. After an outage, members return one by one.
 	unfitFor = 10 * time.Second
-	// behindFor is how long rules are waited for that others have.
+	// behindFor is how long a process waits for newer rules that other processes already follow.
 	behindFor = 30 * time.Second
-	// settleFor is how long an agreement stays as it is at least.
+	// settleFor is how long a process leaves a new agreement unchanged.
 	settleFor = 5 * time.Second
-	// lookAgain is when, after a fire, the processes make sure that it was begun:
-	// they do not all see the same members at once. Each later look is looksApart
-	// times as late.
+	// After a trigger time, each process checks whether all shards were started, because the
+	// processes do not all see the same members at once. The first check comes after lookAgain, and
+	// each later one after looksApart times the previous delay.
 	lookAgain  = 3 * time.Second
 	looksApart = 4
 )
 
-// look does what is to be done now, and says when to look again; 0 is when
-// something changes.
+// look starts the shards that are due. It returns the delay until the next call; 0 means to wait
+// for a change.
 func (j *Job) look() time.Duration {
 	now := j.cfg.now()
 	if j.gate.Open() != nil {
@@ -37,42 +37,36 @@ func (j *Job) look() time.Duration {
 	}
 	j.opened()
 	next := j.upcoming(now)
-	if j.self.Lane != "" { // no fire will have it look again, should it be shown an old document
+	// A lane has no trigger times, so check again in case the first read was outdated.
+	if j.self.Lane != "" {
 		next = sooner(next, makeSure(time.Since(j.began), unfitFor))
 	}
 	if len(j.due(now)) == 0 && j.known() != nil && j.self.Lane == "" {
-		return next // nothing can be owed
+		return next // no run can be due
 	}
 	a, members, err := j.agree(now)
-	if errors.Is(err, errNoAgreement) && j.self.Lane != "" { // nobody has asked for a run
+	if errors.Is(err, errNoAgreement) && j.self.Lane != "" { // no run was requested
 		j.note(nil)
 		return next
 	}
 	if errors.Is(err, errNoAgreement) || errors.Is(err, errBehind) {
+		j.replaceTrouble(err)
 		return sooner(next, firstPause)
 	}
 	j.note(err)
 	if err != nil {
 		return sooner(next, lookAgain)
 	}
-	next = sooner(next, j.upcoming(now)) // a person may have asked, for a time that this clock has not come to
+	next = sooner(next, j.upcoming(now)) // the requested time may still be in the future on this clock
 	for _, due := range j.due(now) {
 		next = sooner(next, j.share(a, members, due))
-		next = sooner(next, makeSure(now.Sub(due.at), j.patience()))
+		next = sooner(next, makeSure(now.Sub(due.at), j.startDeadline()))
 	}
 	return next
 }
 
-// patience is how late a fire may begin.
-func (j *Job) patience() time.Duration {
-	if !j.cfg.claims { // nobody could tell whether it was begun
-		return min(j.cfg.deadline, lateAfter)
-	}
-	return j.cfg.deadline
-}
-
-// scheduled is the newest fire of the schedule, or for which a person has asked beside it;
-// the zero fire in a lane.
+// scheduled returns the newest trigger time, of the schedule or of a run that an operator
+// requested. It returns the zero fire in a lane.
 func (j *Job) scheduled(now time.Time) fire {
 	if j.self.Lane != "" {
 		return fire{}
@@ -84,7 +78,7 @@ func (j *Job) scheduled(now time.Time) fire {
 	return fire{at: due}
 }
 
-// manual is when a person asked for a run; zero if nobody did.
+// manual returns the time of the newest run that an operator requested, or the zero time.
 func (j *Job) manual() time.Time {
 	if a := j.known(); a != nil && a.Manual != nil {
 		return a.Manual.At
@@ -92,7 +86,7 @@ func (j *Job) manual() time.Time {
 	return time.Time{}
 }
 
-// upcoming is how long it is to the next fire.
+// upcoming returns the time until the next run is due, or 0 if there is none.
 func (j *Job) upcoming(now time.Time) time.Duration {
 	next, asked := j.schedule.Next(now), []time.Time{j.manual(), j.inLane().at}
 	if j.self.Lane != "" {
@@ -109,7 +103,8 @@ func (j *Job) upcoming(now time.Time) time.Duration {
 	return max(next.Sub(now), time.Millisecond)
 }
 
-// makeSure says when, after a fire, to make sure that all of it was begun; 0 is never.
+// makeSure returns the delay until the next check that all shards were started. since is the time
+// since the trigger time. It returns 0 if no check is left within the duration of patience.
 func makeSure(since, patience time.Duration) time.Duration {
 	for at := lookAgain; at <= patience; at *= looksApart {
 		if at > since {
@@ -119,7 +114,7 @@ func makeSure(since, patience time.Duration) time.Duration {
 	return 0
 }
 
-// sooner is the shorter of two pauses, of which 0 is for ever.
+// sooner returns the shorter of two delays; 0 stands for no limit.
 func sooner(a, b time.Duration) time.Duration {
 	if a == 0 || b != 0 && b < a {
 		return b
@@ -127,14 +122,15 @@ func sooner(a, b time.Duration) time.Duration {
 	return a
 }
 
-// known is the newest agreement that this process has seen; nil before the first.
+// known returns the newest agreement that this process has seen, or nil.
 func (j *Job) known() *Agreement {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.agreement
 }
 
-// drain sees to it that what runs on a drained colour ends in time.
+// drain ends the active runs of a drained colour when the drain limit is over. It returns the time
+// left.
 func (j *Job) drain() time.Duration {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -162,14 +158,14 @@ func (j *Job) opened() {
 	j.closed = time.Time{}
 }
 
-// open says whether the rules let a process start items when their time comes.
+// open reports whether the rules allow a member to start shards at the times of the schedule.
 func (j *Job) open(m Member) bool {
 	return serving(j.gate.client.Rules(), j.gate.self.Service, "", nil)(m)
 }
 
-// agree reads what the processes agreed on, and brings it up to date if that is this
-// process's turn. What it returns may differ from the document for a moment: then
-// two processes may want an item, and the claim decides.
+// agree reads the agreement, and updates it if this process is responsible for that. The result may
+// differ from the document for a moment. Two processes may then try to run the same shard, and only
+// one of them gets the claim.
 func (j *Job) agree(now time.Time) (*Agreement, []Member, error) {
 	ctx, cancel := context.WithTimeout(j.ctx, 2*askLimit)
 	defer cancel()
@@ -199,7 +195,7 @@ func (j *Job) agree(now time.Time) (*Agreement, []Member, error) {
 		there := a != nil && (a.founded() || j.self.Lane != "")
 		switch {
 		case next == a || there && (j.young() || !first(members, j.open, j.self.ID)):
-			return next, members, nil // as all others come to it, too
+			return next, members, nil // all other processes compute the same
 		case !first(members, j.open, j.self.ID):
 			return nil, nil, fmt.Errorf("document %s: %w", j.list, errNoAgreement)
 		}
@@ -214,7 +210,7 @@ var (
 	errBehind      = errors.New("others follow newer rules")
 )
 
-// basis names the rules that this process follows.
+// basis returns the rules that this process follows.
 func (j *Job) basis() (b Basis) {
 	if ch := j.gate.client.Rules().ActiveChannel(j.gate.self.Service); ch != nil {
 		b = Basis{ch.Name, ch.Revision}
@@ -222,9 +218,9 @@ func (j *Job) basis() (b Basis) {
 	return b
 }
 
-// behind reports whether others have newer rules than this process, and asks for them.
-// They may have drained it while it was cut off. It is not held up for long: a channel
-// can be gone for good.
+// behind reports whether other processes follow newer rules than this one, and requests these
+// rules. They may have drained this process while it was disconnected. After behindFor it returns
+// false, because a channel may have been deleted.
 func (j *Job) behind(b Basis) bool {
 	client := j.gate.client
 	if b.Channel == "" {
@@ -239,7 +235,8 @@ func (j *Job) behind(b Basis) bool {
 	return time.Since(j.learned) < behindFor
 }
 
-// members lists who is there. This process has joined, even if it is not shown yet.
+// members returns the members of the job, including this process even if the list does not contain
+// it yet.
 func (j *Job) members(ctx context.Context) ([]Member, error) {
 	members, err := j.shared.Members(ctx, j.list)
 	if err != nil {
@@ -252,7 +249,7 @@ func (j *Job) members(ctx context.Context) ([]Member, error) {
 	return members, nil
 }
 
-// renew is the agreement as it should be now.
+// renew returns the agreement that matches the current members and definitions.
 func (j *Job) renew(ctx context.Context, a *Agreement, members []Member, now time.Time) (*Agreement, error) {
 	next, replace := a.settle(members, j.open, j.gate.self, j.name, j.definition, now)
 	if next != a {
@@ -279,8 +276,8 @@ func (j *Job) renew(ctx context.Context, a *Agreement, members []Member, now tim
 	return next, nil
 }
 
-// passed is the newest fire that was begun. It is an error if an item still runs:
-// under another definition it may be divided otherwise.
+// passed returns the newest trigger time that was started. It returns an error if a shard still
+// runs, because a new definition may divide the work differently.
 func (j *Job) passed(ctx context.Context, a *Agreement) (passed time.Time, err error) {
 	for i := range a.Definition.Items {
 		it := j.item(i)
@@ -317,8 +314,8 @@ func (j *Job) learn(a *Agreement) {
 	j.agreement = a
 }
 
-// young reports whether the agreement has changed lately. It is left alone then:
-// two processes that see different members would write in turns without end.
+// young reports whether the agreement has changed recently. It must then stay unchanged: two
+// processes that see different members would otherwise overwrite each other without end.
 func (j *Job) young() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()

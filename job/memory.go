@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Memory is a [Coordinator] inside the process: for tests, and for services that
-// have one process. The zero value is ready.
+// Memory is a [Coordinator] inside the process, for tests and for services with a single process.
+// The zero value is ready to use.
 type Memory struct {
 	mu       sync.Mutex
 	docs     map[string]string
@@ -93,7 +93,7 @@ func (m *Memory) WatchMembers(list string, changed func()) (func(), error) {
 	return add(m, &m.followed, list, changed), nil
 }
 
-// add puts a value among those of a name until remove is called; m.mu is held.
+// add stores a value under a name until remove is called. The caller holds m.mu.
 func add[V any](m *Memory, all *map[string]map[int]V, name string, v V) (remove func()) {
 	if (*all)[name] == nil {
 		put(all, name, map[int]V{})

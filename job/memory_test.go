@@ -3,7 +3,7 @@ package job_test
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/coordtest"
+	"github.com/bluegreen-go/bluegreen/internal/test/coordtest"
 	"github.com/bluegreen-go/bluegreen/job"
 )
 

@@ -14,14 +14,14 @@ const (
 	AttrState   = attribute.Key("bluegreen.job.state")   // a [State]
 )
 
-// RegisterMetrics registers observable instruments that read the jobs at each
-// collection.
+// RegisterMetrics registers observable instruments that read the jobs at each collection.
 //
-//	bluegreen.job.runs     {run}  job, outcome; refused are starts that a closed gate kept back
-//	bluegreen.job.late     {run}  job           begun for another cause than that their time had come
-//	bluegreen.job.stopped  {run}  job           whose context ended before they did
-//	bluegreen.job.active   {run}  job           under way
-//	bluegreen.job.status   {job}  job, state    1 for the state that holds
+//	bluegreen.job.runs     {run}  job, outcome  runs; refused: starts that a closed gate prevented
+//	bluegreen.job.late     {run}  job           runs with another cause than [Scheduled]
+//	bluegreen.job.missed   {run}  job           runs that never started, see [MisfirePolicy]
+//	bluegreen.job.stopped  {run}  job           runs that returned after their context had ended
+//	bluegreen.job.active   {run}  job           active runs
+//	bluegreen.job.status   {job}  job, state    1 for the current state
 //
 // Unregister the returned registration before the client is shut down.
 func RegisterMetrics(meter metric.Meter, jobs ...*Job) (metric.Registration, error) {
@@ -29,15 +29,15 @@ func RegisterMetrics(meter metric.Meter, jobs ...*Job) (metric.Registration, err
 	if err := m.create(meter); err != nil {
 		return nil, err
 	}
-	return meter.RegisterCallback(m.observe, m.runs, m.late, m.stopped, m.active, m.status)
+	return meter.RegisterCallback(m.observe, m.runs, m.late, m.missed, m.stopped, m.active, m.status)
 }
 
 type instruments struct {
 	jobs []*Job
 
-	runs, late, stopped metric.Int64ObservableCounter
-	active              metric.Int64ObservableUpDownCounter
-	status              metric.Int64ObservableGauge
+	runs, late, missed, stopped metric.Int64ObservableCounter
+	active                      metric.Int64ObservableUpDownCounter
+	status                      metric.Int64ObservableGauge
 }
 
 func (m *instruments) create(meter metric.Meter) (err error) {
@@ -47,7 +47,8 @@ func (m *instruments) create(meter metric.Meter) (err error) {
 	}{
 		{&m.runs, "bluegreen.job.runs", "Runs of items, by their outcome."},
 		{&m.late, "bluegreen.job.late", "Runs of items that were made up for, taken over or asked for."},
-		{&m.stopped, "bluegreen.job.stopped", "Runs of items that were told to stop."},
+		{&m.missed, "bluegreen.job.missed", "Runs of items that never started."},
+		{&m.stopped, "bluegreen.job.stopped", "Runs that were told to stop."},
 	} {
 		if *c.into, err = meter.Int64ObservableCounter(c.name, metric.WithUnit("{run}"), metric.WithDescription(c.about)); err != nil {
 			return err
@@ -71,6 +72,7 @@ func (m *instruments) observe(_ context.Context, o metric.Observer) error {
 		}
 		job := metric.WithAttributes(name)
 		o.ObserveInt64(m.late, s.Counts.Late, job)
+		o.ObserveInt64(m.missed, s.Counts.Missed, job)
 		o.ObserveInt64(m.stopped, s.Counts.Stopped, job)
 		o.ObserveInt64(m.active, s.Running, job)
 		o.ObserveInt64(m.status, 1, metric.WithAttributes(name, AttrState.String(string(s.State))))

@@ -4,18 +4,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/metertest"
+	"github.com/bluegreen-go/bluegreen/internal/test/metertest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestMetrics(t *testing.T) {
-	inWorld(t, 4, func(t *testing.T, w *world) {
+	inWorld(t, 4, func(t *testing.T, w *testService) {
 		w.lasts(40 * time.Second)
 		var m metertest.Meter
 		if _, err := RegisterMetrics(&m, w.procs["b1"].job); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(90*time.Second + time.Second) // 30 s after the second fire
+		time.Sleep(90*time.Second + time.Second) // 30 s after the second trigger time
 		w.move(sdk.Registered, sdk.Full)
 		got, err := m.Collect(t.Context())
 		if err != nil {

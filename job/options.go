@@ -9,10 +9,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// MaxItems is the greatest number of items of a job: each has a document.
+// MaxItems is the maximum number of shards of a job. Each shard has its own document in the
+// coordinator.
 const MaxItems = 1024
 
-// DefaultStartingDeadline is how long after its time a fire may still begin.
+// DefaultStartingDeadline is how long after its trigger time a run may still start.
 const DefaultStartingDeadline = 10 * time.Minute
 
 // Option configures [New].
@@ -25,7 +26,8 @@ type config struct {
 	timeout     time.Duration
 	drainLimit  time.Duration
 	deadline    time.Duration
-	misfire     bool
+	misfire     bool // start the newest run whose trigger time comes while the shard is still running
+	policy      MisfirePolicy
 	failover    bool
 	claims      bool
 	lanes       bool
@@ -37,9 +39,9 @@ type option func(config) config
 
 func (o option) apply(c config) config { return o(c) }
 
-// WithCoordinator says by what the processes of the service agree. Without it each
-// process runs all items, as a plain cron does, and only the traffic rules hold it
-// back.
+// WithCoordinator sets the store through which the processes of the service agree on which of them
+// runs each shard. Without a coordinator every process runs all shards, like a plain cron job, and
+// only the traffic rules stop it.
 func WithCoordinator(c Coordinator) Option {
 	return option(func(cfg config) config {
 		cfg.coordinator = c
@@ -47,7 +49,7 @@ func WithCoordinator(c Coordinator) Option {
 	})
 }
 
-// WithParameters gives each item a parameter, by its number.
+// WithParameters sets [Item].Parameter for the shards 0, 1, and so on.
 func WithParameters(parameters ...string) Option {
 	return option(func(cfg config) config {
 		cfg.parameters = parameters
@@ -55,8 +57,8 @@ func WithParameters(parameters ...string) Option {
 	})
 }
 
-// WithAttributes says by which attributes the calls of an item are decided: those
-// that entry rules and keys of channels name. They do not travel.
+// WithAttributes sets the attributes that decide the colour of the calls that a shard makes: those
+// that entry rules and channel keys refer to. The attributes are not sent with the calls.
 func WithAttributes(attributes func(Item) sdk.Attributes) Option {
 	return option(func(cfg config) config {
 		cfg.attributes = attributes
@@ -64,8 +66,8 @@ func WithAttributes(attributes func(Item) sdk.Attributes) Option {
 	})
 }
 
-// WithTimeout bounds how long an item may run: its context ends then. The default
-// is no bound.
+// WithTimeout limits how long a shard may run: its context ends after that time. By default there
+// is no limit.
 func WithTimeout(limit time.Duration) Option {
 	return option(func(cfg config) config {
 		cfg.timeout = limit
@@ -73,9 +75,9 @@ func WithTimeout(limit time.Duration) Option {
 	})
 }
 
-// WithDrainLimit bounds how long an item may go on once the process's colour is
-// drained: its context ends then, and the job is [Overdue] for as long as the item
-// does not. The default is no bound.
+// WithDrainLimit limits how long a shard may continue after the colour of the process was drained:
+// its context ends after that time, and the job is [Overdue] until the shard returns. By default
+// there is no limit.
 func WithDrainLimit(limit time.Duration) Option {
 	return option(func(cfg config) config {
 		cfg.drainLimit = limit
@@ -83,9 +85,9 @@ func WithDrainLimit(limit time.Duration) Option {
 	})
 }
 
-// WithStartingDeadline says how late a fire may still begin, where nobody could run
-// it at its time, or an item was still running; [DefaultStartingDeadline] by
-// default. Of several fires that are late only the newest is made up for.
+// WithStartingDeadline sets how long after its trigger time a run may still start, if no process
+// could start it in time or the shard was still running. The default is [DefaultStartingDeadline].
+// [WithMisfirePolicy] sets which runs start if several are late.
 func WithStartingDeadline(late time.Duration) Option {
 	return option(func(cfg config) config {
 		cfg.deadline = late
@@ -93,8 +95,8 @@ func WithStartingDeadline(late time.Duration) Option {
 	})
 }
 
-// WithoutMisfire leaves out the fires that come while an item is still running.
-// By default the newest of them is made up for, once, when the run is over.
+// WithoutMisfire drops runs whose trigger time comes while the shard is still running. By default
+// the newest of them starts when the active run ends. See also [SkipMissed].
 func WithoutMisfire() Option {
 	return option(func(cfg config) config {
 		cfg.misfire = false
@@ -102,8 +104,8 @@ func WithoutMisfire() Option {
 	})
 }
 
-// WithFailover begins a fire once more, on another process, if the one that ran it
-// has died; the item must bear that. By default the next fire is the next run.
+// WithFailover repeats a run on another process if the process that ran it has died. The function
+// must be safe to repeat. By default the shard runs again at the next trigger time.
 func WithFailover() Option {
 	return option(func(cfg config) config {
 		cfg.failover = true
@@ -111,10 +113,10 @@ func WithFailover() Option {
 	})
 }
 
-// WithoutClaims saves the two documents that are written for each run of an item,
-// for jobs that fire every few seconds. Items then run where the processes see them
-// placed: while processes come and go, one may run twice, or not at all. A drained
-// colour starts nothing all the same.
+// WithoutClaims saves the two documents that are written for each run of a shard. Use it for jobs
+// that run every few seconds. Each process then starts the shards that it owns in its own view of
+// the members: while processes join and leave, a shard may run twice or not at all. A drained
+// colour still starts no runs.
 func WithoutClaims() Option {
 	return option(func(cfg config) config {
 		cfg.claims = false
@@ -122,9 +124,9 @@ func WithoutClaims() Option {
 	})
 }
 
-// WithLanes opens a gate of [NewGate] in processes of a lane, too: what starts there
-// begins a request in that lane. By default timed work is the baseline's alone. Jobs of
-// [New] are started in a lane by hand.
+// WithLanes also opens a gate of [NewGate] in processes that are in a lane: work that starts there
+// begins a request in that lane. By default timed work runs only in the baseline. Jobs of [New] do
+// not need this option: an operator starts them in a lane.
 func WithLanes() Option {
 	return option(func(cfg config) config {
 		cfg.lanes = true
@@ -132,7 +134,7 @@ func WithLanes() Option {
 	})
 }
 
-// WithClock replaces the clock by which fires are due, for tests.
+// WithClock replaces the clock that determines when runs are due. It is intended for tests.
 func WithClock(now func() time.Time) Option {
 	return option(func(cfg config) config {
 		cfg.now = now
@@ -150,7 +152,7 @@ func newConfig(opts []Option) config {
 
 var jobName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$`)
 
-// check names everything that is wrong.
+// check returns an error that lists all invalid arguments.
 func (c config) check(name string, schedule Schedule, items int, run Func) error {
 	var errs []error
 	if !jobName.MatchString(name) {
@@ -167,6 +169,9 @@ func (c config) check(name string, schedule Schedule, items int, run Func) error
 	if c.lanes {
 		errs = append(errs, errors.New("WithLanes is for gates: in a lane, a job is run by hand"))
 	}
+	if err := c.checkPolicy(); err != nil {
+		errs = append(errs, err)
+	}
 	if run == nil {
 		errs = append(errs, errors.New("there is no function to run"))
 	}
@@ -182,4 +187,12 @@ func (c config) check(name string, schedule Schedule, items int, run Func) error
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// Check returns the error that [New] would return for invalid arguments, without creating a job.
+func Check(name string, schedule Schedule, items int, run Func, opts ...Option) error {
+	if err := newConfig(opts).check(name, schedule, items, run); err != nil {
+		return fmt.Errorf("job %s: %w", name, err)
+	}
+	return nil
 }

@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	claimLimit = 10 * time.Second // for claiming an item
-	busyPause  = 5 * time.Second  // between two looks at an item that somebody runs
-	failPause  = time.Second      // after a claim that could not be made
+	claimLimit = 10 * time.Second // timeout for claiming a shard
+	busyPause  = 5 * time.Second  // between two checks of a shard that another process runs
+	failPause  = time.Second      // after a claim that failed
 	renewPause = time.Second      // after a renewal that failed
 )
 
-// begin starts an attempt at an item for a fire, unless that makes no sense now; it
-// says when it may.
+// begin starts an attempt to run a shard for a trigger time. If no attempt can be made now, it
+// returns the delay until the next one.
 func (j *Job) begin(number int, due fire) (wait time.Duration) {
 	it := j.item(number)
 	ok, wait := it.take(due, j.known().Since)
@@ -34,8 +34,8 @@ func (j *Job) begin(number int, due fire) (wait time.Duration) {
 	return 0
 }
 
-// attempt claims the item, runs it, and ends the claim. It returns how long to wait
-// before the next attempt.
+// attempt claims the shard, runs it and ends the claim. It returns how long to wait before the next
+// attempt.
 func (j *Job) attempt(it *item, due fire) (pause time.Duration) {
 	if err := j.gate.enter(); err != nil {
 		return 0
@@ -49,7 +49,9 @@ func (j *Job) attempt(it *item, due fire) (pause time.Duration) {
 	j.owe(1)
 	defer j.owe(-1)
 	mine := err == nil || j.settle(it, r)
-	if !mine || time.Since(r.at) >= renewEvery || j.gate.proceed() != nil { // somebody else has the fire
+	// Do not run the shard if another process has it, if the claim took too long, or if the gate
+	// has closed since.
+	if !mine || time.Since(r.at) >= renewEvery || j.gate.proceed() != nil {
 		j.gate.leave()
 		if mine {
 			r.passed = r.before
@@ -57,18 +59,24 @@ func (j *Job) attempt(it *item, due fire) (pause time.Duration) {
 		}
 		return 0
 	}
+	if r.claim.Lane == "" {
+		j.countMissed(it, r.before, r.passed)
+	}
 	j.execute(it, r)
 	j.gate.leave()
-	if !j.cfg.misfire && r.claim.Lane == "" { // what came meanwhile is left out
-		r.passed = later(r.passed, j.schedule.Last(j.cfg.now()))
+	if !j.cfg.misfire && r.claim.Lane == "" { // drop the runs that became due during this one
+		last := later(r.passed, j.schedule.Last(j.cfg.now()))
+		j.countMissed(it, r.passed, last.Add(1))
+		r.passed = last
 	}
 	j.end(it, r)
 	return 0
 }
 
-// settle finds out what became of a claim without an answer, by publishing the same
-// again. If it came to be there unnoticed, nobody would run the fire: the item may be
-// another process's by now, or this one drained.
+// settle determines whether a claim was written after its publish request failed with an unclear
+// result. It publishes the same document again. Without this, the claim could exist while no
+// process runs the shard, because the shard may belong to another process by now, or this process
+// may be drained.
 func (j *Job) settle(it *item, r *begun) (mine bool) {
 	for pauses := backoff(); j.last.Err() == nil; pause.For(j.last, pauses()) {
 		ctx, cancel := context.WithTimeout(j.last, claimLimit)
@@ -82,18 +90,18 @@ func (j *Job) settle(it *item, r *begun) (mine bool) {
 	return false
 }
 
-// begun is one start of an item.
+// begun is one start of a shard.
 type begun struct {
 	claim  Claim
-	nonce  string    // of the claim's document
-	before time.Time // the newest fire of the claim before
-	at     time.Time // when the claim was published, at the earliest
+	nonce  string    // nonce of the claim's document
+	before time.Time // newest trigger time in the previous claim
+	at     time.Time // earliest time at which the claim was published
 	cause  Cause
-	passed time.Time // the newest fire that is done with when the run is over
+	passed time.Time // newest trigger time that is handled when the run ends
 }
 
-// claim makes the item this process's own for a fire; nil if it is not to be run, or
-// not now. With an error beside it, it is not known whether the claim is there.
+// claim claims the shard for a trigger time. It returns nil if the shard must not run, or not now.
+// If it returns both a start and an error, the claim may or may not have been written.
 func (j *Job) claim(it *item, due fire) (*begun, time.Duration, error) {
 	select {
 	case j.slots <- struct{}{}:
@@ -117,9 +125,12 @@ func (j *Job) claimOnce(ctx context.Context, it *item, due fire) (*begun, time.D
 		return nil, failPause, err
 	}
 	again := j.cfg.failover
-	if due.lane == "" && was.Running && was.By == unreadable { // the fires may have been begun, and over
+	if due.lane == "" && was.Running && was.By == unreadable { // these runs may already have finished, so do not repeat them
 		was.Fire, again = later(was.Fire, due.at), false
 		was.InLane = later(was.InLane, j.inLane().at)
+	}
+	if due.lane == "" {
+		due.at = j.nextOwed(was.Fire, due.at)
 	}
 	at := time.Now()
 	switch was.next(due, j.self.ID, still, again) {
@@ -141,7 +152,7 @@ func (j *Job) claimOnce(ctx context.Context, it *item, due fire) (*begun, time.D
 	return nil, failPause, nil
 }
 
-// cause says why an item is started for a fire; was is the claim before.
+// cause returns the reason for a start. was is the previous claim.
 func (j *Job) cause(was Claim, f fire) Cause {
 	switch {
 	case was.Running && was.By != j.self.ID && was.Lane == f.lane && was.fired(f.lane).Equal(f.at):
@@ -154,8 +165,8 @@ func (j *Job) cause(was Claim, f fire) Cause {
 	return Scheduled
 }
 
-// current returns the claim of an item, read if it may have changed, and for how
-// long it has been the same.
+// current returns the claim of a shard and how long it has been unchanged. It reads the document
+// again if it may have changed.
 func (j *Job) current(ctx context.Context, it *item) (Claim, time.Duration, error) {
 	if !it.isFresh() {
 		if err := j.read(ctx, it); err != nil {
@@ -176,11 +187,11 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// unreadable stands for the process whose claim cannot be read.
+// unreadable replaces the process ID in a claim that cannot be read.
 const unreadable = "?"
 
-// read asks for the document of an item. One that cannot be read stands for a run
-// of which nothing is known: it is taken over if it does not change.
+// read loads the claim of a shard. A claim that cannot be read counts as a run of an unknown
+// process, and is replaced if it does not change.
 func (j *Job) read(ctx context.Context, it *item) error {
 	id := ItemDataID(j.gate.self.Service, j.name, it.number)
 	text, err := j.claims.Load(ctx, id)
@@ -199,8 +210,8 @@ func (j *Job) read(ctx context.Context, it *item) error {
 	return nil
 }
 
-// swap publishes a claim in place of the one that is known. After an error what is
-// known is read again before it is used.
+// swap replaces the known claim of a shard by c. After an error the claim is read again before its
+// next use.
 func (j *Job) swap(ctx context.Context, it *item, c Claim, nonce string) error {
 	text, err := c.document(nonce)
 	if err != nil {
@@ -215,7 +226,7 @@ func (j *Job) swap(ctx context.Context, it *item, c Claim, nonce string) error {
 	return nil
 }
 
-// execute runs the function, for as long as the claim holds.
+// execute runs the job's function for a shard and renews the claim until the function returns.
 func (j *Job) execute(it *item, r *begun) {
 	ctx, cancel := context.WithCancelCause(j.runs)
 	defer cancel(nil)
@@ -252,8 +263,8 @@ func (j *Job) execute(it *item, r *begun) {
 	}
 }
 
-// lease renews the claim until ctx ends. If it cannot, it ends the run in time: before
-// anybody takes the item over.
+// lease renews the claim until ctx ends. If the renewals fail, it ends the run before another
+// process can take the shard over.
 func (j *Job) lease(ctx context.Context, it *item, r *begun, stop context.CancelCauseFunc) {
 	for good, next := r.at, renewEvery; ; {
 		pause.For(ctx, next-time.Since(good))
@@ -285,7 +296,7 @@ func (j *Job) lease(ctx context.Context, it *item, r *begun, stop context.Cancel
 
 var errOld = errors.New("the claim is shown as it was before this start")
 
-// change publishes a change of the claim of a start, unless another start has it.
+// change updates the claim of a start. It returns ErrTaken if the claim belongs to another start.
 func (j *Job) change(ctx context.Context, it *item, r *begun, f func(Claim) Claim) error {
 	for {
 		c, still, err := j.current(ctx, it)
@@ -305,8 +316,8 @@ func (j *Job) change(ctx context.Context, it *item, r *begun, f func(Claim) Clai
 	}
 }
 
-// end ends the claim of a start, and tries until that is done, or somebody else has
-// the item, or the shutdown is over.
+// end ends the claim of a start. It retries until this succeeds, another process has the shard, or
+// the time for the shutdown is over.
 func (j *Job) end(it *item, r *begun) {
 	for pauses := backoff(); j.last.Err() == nil; {
 		ctx, cancel := context.WithTimeout(j.last, claimLimit)

@@ -9,33 +9,30 @@ import (
 	"github.com/netresearch/go-cron"
 )
 
-// Schedule says when a job fires. All processes come to the same times, whenever
-// they were started.
+// Schedule defines the trigger times of a job. They do not depend on when a process was started, so
+// all processes compute the same times.
 type Schedule struct {
 	text string
-	next func(time.Time) time.Time // the first after
-	last func(time.Time) time.Time // the newest that is not after
-	err  error                     // told by New
+	next func(time.Time) time.Time // first trigger time after the argument
+	last func(time.Time) time.Time // newest trigger time that is not after the argument
+	err  error                     // returned by New
 }
 
-// crontab is what people know, with seconds if there is a sixth field before the
-// others.
+// crontab is the usual syntax of crontab, with an optional field for seconds in front.
 const crontab = cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow |
 	cron.Descriptor | cron.Extended | cron.DowOrDom
 
-// Cron is a schedule written as in crontab: minute, hour, day of month, month and
-// day of week, with seconds before them if there are six fields. Sunday is 0 or 7,
-// and not 1 as in Quartz. If both kinds of days are restricted, either is enough.
-// L, W and # work as in Quartz, as do @hourly, @daily and so on; for @every see
-// [Every].
+// Cron returns a schedule in crontab syntax: minute, hour, day of month, month and day of week,
+// with seconds in front if there are six fields. Sunday is 0 or 7, not 1 as in Quartz. If both day
+// fields are restricted, the job runs on days that match either of them. L, W and # work as in
+// Quartz. Descriptors such as @hourly and @daily work too; use [Every] instead of @every.
 //
-// Times are those of the process's zone, unless the text begins with one, as in
-// "CRON_TZ=Asia/Shanghai 0 2 * * *". Where clocks are put forward by an hour, what
-// falls into the gap fires an hour later: 02:30 becomes 03:30. Where they are put
-// back, a schedule that names its hours fires once, and one for every hour goes on
-// through both.
+// Times are in the time zone of the process, unless the text begins with a zone, as in
+// "CRON_TZ=Asia/Shanghai 0 2 * * *". When clocks go forward by an hour, a time that is skipped
+// triggers an hour later: 02:30 becomes 03:30. When clocks go back, a schedule with fixed hours
+// triggers once; a schedule for every hour triggers in both hours.
 //
-// A text that cannot be read, and one that never fires, is an error of [New].
+// [New] returns an error if the text is invalid or never triggers.
 func Cron(text string) Schedule {
 	if strings.Contains(text, "@every") {
 		return Schedule{text: text, err: fmt.Errorf("schedule %q: use job.Every: it gives all processes the same times", text)}
@@ -70,12 +67,12 @@ func Cron(text string) Schedule {
 	return s
 }
 
-// anyHour is how the library marks a field that is a star.
+// anyHour is the bit that the library sets in a field that is a star.
 const anyHour = 1 << 63
 
-// around returns the newest fire that is not after t, and the first after it. It goes
-// on from an earlier fire, since the library, asked within the hour after a gap, does
-// not know what the gap has put off.
+// around returns the newest trigger time that is not after t, and the first one after t. It steps
+// forward from an earlier trigger time, because the library omits postponed times if it is called
+// within the hour after clocks went forward.
 func around(spec *cron.SpecSchedule, t time.Time) (last, next time.Time) {
 	last = spec.Prev(t.Truncate(time.Second).Add(time.Second))
 	for again(spec, last) {
@@ -90,7 +87,7 @@ func around(spec *cron.SpecSchedule, t time.Time) (last, next time.Time) {
 	return last, next
 }
 
-// following leaves out what falls into an hour that has been there already.
+// following returns the first trigger time after t. It skips hours that the clock repeats.
 func following(spec *cron.SpecSchedule, t time.Time) time.Time {
 	for t = spec.Next(t); again(spec, t); {
 		t = spec.Next(t)
@@ -98,14 +95,15 @@ func following(spec *cron.SpecSchedule, t time.Time) time.Time {
 	return t
 }
 
-// again reports whether a fire is one too many: the hour was named, and comes twice.
+// again reports whether t must be skipped: the schedule has fixed hours, and the clock repeats this
+// hour.
 func again(spec *cron.SpecSchedule, t time.Time) bool {
 	return !t.IsZero() && spec.Hour&anyHour == 0 && comesAgain(t.In(spec.Location))
 }
 
-// comesAgain reports whether the clock has shown the same before, on that day.
+// comesAgain reports whether the clock has already shown the same time on that day.
 func comesAgain(t time.Time) bool {
-	for _, back := range []time.Duration{time.Hour, 30 * time.Minute} { // the latter on Lord Howe Island
+	for _, back := range []time.Duration{time.Hour, 30 * time.Minute} { // 30 minutes on Lord Howe Island
 		if was := t.Add(-back); was.Hour() == t.Hour() && was.Minute() == t.Minute() {
 			return true
 		}
@@ -113,14 +111,15 @@ func comesAgain(t time.Time) bool {
 	return false
 }
 
-// zone tells zones apart by their clocks, since the local one has no name.
+// zone returns the UTC offsets in winter and summer. They identify the local zone, which has no
+// name.
 func zone(l *time.Location) string {
 	const year = 2025
 	return time.Date(year, time.January, 1, 0, 0, 0, 0, l).Format("Z07:00") + "/" + time.Date(year, time.July, 1, 0, 0, 0, 0, l).Format("Z07:00")
 }
 
-// Every is a schedule that fires at each multiple of d since the beginning of 1970
-// in UTC; d is a whole number of seconds.
+// Every returns a schedule that triggers at each multiple of d since 1970-01-01 00:00 UTC. d must
+// be a whole number of seconds.
 func Every(d time.Duration) Schedule {
 	s := Schedule{text: "every " + d.String()}
 	if d < time.Second || d%time.Second != 0 {
@@ -133,10 +132,10 @@ func Every(d time.Duration) Schedule {
 	return s
 }
 
-// String returns the schedule as it was written, with the zone if it names none.
+// String returns the text of the schedule, with the local time zone if the text does not name one.
 func (s Schedule) String() string { return s.text }
 
-// Next returns the first fire time after t; the zero time if there is none.
+// Next returns the first trigger time after t, or the zero time if there is none.
 func (s Schedule) Next(t time.Time) time.Time {
 	if s.next == nil {
 		return time.Time{}
@@ -144,8 +143,7 @@ func (s Schedule) Next(t time.Time) time.Time {
 	return s.next(t)
 }
 
-// Last returns the newest fire time that is not after t; the zero time if there is
-// none.
+// Last returns the newest trigger time that is not after t, or the zero time if there is none.
 func (s Schedule) Last(t time.Time) time.Time {
 	if s.last == nil {
 		return time.Time{}

@@ -55,7 +55,8 @@ func TestCron(t *testing.T) {
 	}
 }
 
-// The definition of a job tells processes apart whose clocks show other hours.
+// TestLocalZoneIsNamed checks that the text of a schedule contains the local time zone. Processes
+// with different zones then have different definitions.
 func TestLocalZoneIsNamed(t *testing.T) {
 	if s := Cron("0 2 * * *").String(); !strings.HasPrefix(s, "0 2 * * * ") {
 		t.Errorf("schedule is %q, without a zone", s)
@@ -87,7 +88,8 @@ func TestEvery(t *testing.T) {
 	}
 }
 
-// Last and Next are two sides of the same times, also where clocks change.
+// TestLastFollowsNext checks that Last and Next return the same trigger times, also when clocks
+// change.
 func TestLastFollowsNext(t *testing.T) {
 	days := []time.Time{time.Date(2026, 3, 28, 12, 0, 0, 0, time.UTC), time.Date(2026, 10, 24, 12, 0, 0, 0, time.UTC)}
 	for _, text := range []string{"30 2 * * *", "15,45 1-4 * * *", "0 * * * *", "7 */2 * * *", "0 0 3 * * SUN"} {

@@ -10,32 +10,34 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Counts are of the runs of items in the life of the process.
+// Counts counts the runs of shards since the process started.
 type Counts struct {
-	Done    int64 // that returned no error
-	Failed  int64 // that returned an error or panicked
-	Stopped int64 // among both: whose context ended before they did
-	Late    int64 // among both: begun for another cause than that their time had come
+	Done    int64 // returned no error
+	Failed  int64 // returned an error or panicked
+	Stopped int64 // done or failed after their context had ended
+	Late    int64 // done or failed, with another cause than [Scheduled]
+	Missed  int64 // never started, see [MisfirePolicy]; counted by the process that starts the shard next
 }
 
-// Status is what a job does in this process.
+// Status is the state of a job in this process.
 type Status struct {
 	Job     string
 	State   State
-	Reason  string // of the state, for people
+	Reason  string // explains the state to operators
 	Next    time.Time
 	Running int64
 	Refused int64 // starts that the closed gate refused
 	Counts  Counts
 }
 
-// trouble is what is wrong with the coordinator.
+// trouble is the current error of the coordinator and its start time.
 type trouble struct {
 	err   error
 	since time.Time
 }
 
-// note remembers what the coordinator answered last, and logs changes.
+// note stores the result of the last request to the coordinator, and logs when it starts to fail or
+// recovers.
 func (j *Job) note(err error) {
 	if errors.Is(err, context.Canceled) && j.ctx.Err() != nil {
 		return
@@ -53,13 +55,23 @@ func (j *Job) note(err error) {
 	j.mu.Unlock()
 	switch {
 	case err != nil && was.err == nil:
-		j.log.Warn("bluegreen: the items of a job cannot be shared out; trying again", "error", err)
+		j.log.Warn("bluegreen: the shards of a job could not be assigned; trying again", "error", err)
 	case err == nil && was.err != nil:
-		j.log.Info("bluegreen: the items of a job are shared out again", "after", time.Since(was.since).Round(time.Millisecond))
+		j.log.Info("bluegreen: the shards of a job are assigned again", "after", time.Since(was.since).Round(time.Millisecond))
 	}
 }
 
-// owe counts claims that are to be ended yet.
+// replaceTrouble stores why the process still starts no runs after the coordinator has answered
+// again. It does nothing if the coordinator was reachable: then this state lasts only a moment.
+func (j *Job) replaceTrouble(err error) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.trouble.err != nil {
+		j.trouble.err = err
+	}
+}
+
+// owe changes the number of claims that this process still has to end.
 func (j *Job) owe(n int64) {
 	j.mu.Lock()
 	j.pending += n
@@ -76,7 +88,7 @@ func (j *Job) setStop(it *item, stop context.CancelCauseFunc) {
 	it.stop = stop
 }
 
-// count counts a run that is over. cause is for what its context ended, if it did.
+// count adds a finished run to the counters. cause is the reason why its context ended, or nil.
 func (j *Job) count(r *begun, err, cause error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -93,7 +105,7 @@ func (j *Job) count(r *begun, err, cause error) {
 	}
 }
 
-// Status returns what the job does now.
+// Status returns the current state and the counters of the job.
 func (j *Job) Status() Status {
 	s := Status{Job: j.name}
 	if j.self.Lane == "" {
@@ -109,7 +121,7 @@ func (j *Job) Status() Status {
 	return s
 }
 
-// state says what becomes of the job here, and why.
+// state returns the state of the job in this process and the reason for it.
 func (j *Job) state() (State, string) {
 	closed := j.gate.Open()
 	j.gate.mu.Lock()
@@ -135,14 +147,14 @@ func (j *Job) state() (State, string) {
 	case a != nil && !a.fits(j.definition.String(), j.self.Lane):
 		return Held, fmt.Sprintf("%v holds, here it is %v", a.Definition, j.definition)
 	case j.self.Lane != "" && quiet:
-		return Waiting, fmt.Sprintf("the process is in lane %s, and the schedule is the baseline's: it runs the job when somebody asks for that in the lane", j.self.Lane)
+		return Waiting, fmt.Sprintf("the process is in lane %s, and the schedule belongs to the baseline: it runs the job only on request in the lane", j.self.Lane)
 	case j.self.Lane == "" && a == nil:
 		return Starting, "the processes have not agreed on the items yet"
 	}
 	return Active, ""
 }
 
-// unfinished names what a shutdown leaves behind.
+// unfinished returns an error with the number of runs and claims that are left after a shutdown.
 func (j *Job) unfinished() error {
 	j.gate.mu.Lock()
 	running := j.gate.running
@@ -152,15 +164,15 @@ func (j *Job) unfinished() error {
 	return fmt.Errorf("%d items still run, %d claims are not ended", running, j.pending)
 }
 
-// part is a job as the client sees it.
+// part reports a job to the client.
 type part struct{ *Job }
 
 var _ sdk.Worker = part{}
 
-// Behind implements [sdk.Part]: the gate follows the rules at once.
+// Behind implements [sdk.Part]. It returns nil, because the gate applies new rules immediately.
 func (p part) Behind(*sdk.Channel) []string { return nil }
 
-// Work implements [sdk.Worker]. Who claims an item counts as running it.
+// Work implements [sdk.Worker]. A shard counts as running as soon as the process tries to claim it.
 func (p part) Work(ch *sdk.Channel) []sdk.Work {
 	w := p.gate.work(ch)
 	state, _ := p.state()

@@ -2,16 +2,16 @@ package mq
 
 import "slices"
 
-// Claim says which messages of a subscription its base group does not own: those
-// sent at one of the epochs that have a decision for the channel.
+// Claim lists messages of a subscription that the base group does not own: the messages that were
+// sent in one of Epochs and carry a decision for Channel.
 type Claim struct {
 	Channel string
-	Epochs  []string // values of [KeyEpoch], in rising order
+	Epochs  []string // values of [KeyEpoch], in ascending order
 }
 
-// Claims returns what is certain not to be the base group's, one claim for each
-// channel in the order of their first entries. As nothing that a history says ever
-// changes, each later one claims it as well, and more.
+// Claims returns the messages that the base group is certain not to own, with one claim for each
+// channel, in the order of the channels' first entries. Published epochs never change, so every
+// later history contains these claims too, and may add more.
 func (h *History) Claims(sub Subscription) []Claim {
 	var all []Claim
 	for _, s := range h.spans[way{Subscription: sub}] {

@@ -8,7 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// A decision of a text that can be read is the text's; of any other it is the first
+// For a text that can be parsed, the decision is the parsed one. For any other text it is the first
 // entry for the channel.
 func TestDecision(t *testing.T) {
 	for text, want := range map[string]sdk.Color{
@@ -42,7 +42,7 @@ func FuzzDecision(f *testing.F) {
 	})
 }
 
-// tracingName reports whether a text can name the channel.
+// tracingName reports whether a text can contain the name of the channel.
 func tracingName(channel string) bool {
 	_, _, ds, err := tracing.Parse(channel+":b:1", nil)
 	return err == nil && len(ds) == 1 && ds[0].Channel == channel

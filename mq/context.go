@@ -5,26 +5,24 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// fewChannels is for how many decisions there is room on the stack. It is small,
-// because the client handles each message in a goroutine of its own: a stack that
-// has to grow for it costs more than all else that is done here.
+// fewChannels is the number of decisions that fit into the buffers on the stack. It is small
+// because the client handles each message in its own goroutine: growing the stack for a larger
+// buffer would cost more than the rest of this code.
 const fewChannels = 4
 
-// Serving gives the decisions that a message carries as they hold while it is
-// handled by the process self, appended to into. A message may lie for hours
-// between the one and the other, so a decision is measured against what serves
-// now:
+// Serving appends to into the decisions that apply while the process self handles a message, and
+// returns the result. carried are the decisions of the message. A message may wait for hours before
+// it is handled, so each decision is checked against the current rules:
 //
-//  1. Of the active channel that self belongs to: self's own colour.
-//  2. Made at a newer revision than these rules have, or for a channel that they
-//     do not know: as it is.
-//  3. Of an idle channel: left out.
-//  4. For a colour that is out, while the other is not: the other.
-//  5. Else as it is: a request ends where it began.
+//  1. A decision for the active channel of self becomes self's own colour.
+//  2. A decision that is newer than these rules, or whose channel is unknown, is kept.
+//  3. A decision for an idle channel is dropped.
+//  4. A decision for a colour at stage out becomes the other colour, unless that one is out too.
+//  5. Every other decision is kept, so that a request ends on the colour on which it began.
 //
-// A decision that differs from the carried one has the reason [sdk.Corrected] and
-// tells in From what was carried. Who owns the message is never corrected: see
-// [Owner]. Serving is pure, and allocates nothing where into has room.
+// A changed decision has the reason [sdk.Corrected], and From contains the carried colour. The
+// owner of the message never changes, see [Owner]. Serving is a pure function. It does not allocate
+// if into has enough capacity.
 func Serving(rules *sdk.Rules, self sdk.Caller, carried, into []sdk.Decision) []sdk.Decision {
 	mine := channelOf(rules, self)
 	for _, d := range carried {
@@ -45,22 +43,22 @@ func Serving(rules *sdk.Rules, self sdk.Caller, carried, into []sdk.Decision) []
 	return into
 }
 
-// Decisions gives all decisions that hold in the handler of a message, appended
-// to into: those of [Serving], self's own colour in its channel, and, for the
-// active channels that the message does not name, what its seed says now
-// ([sdk.Late]). Each channel is there once.
+// Decisions appends to into all decisions that apply in the handler of a message, and returns the
+// result. These are the decisions of [Serving], self's own colour in its channel, and a decision by
+// the seed of the message for each active channel that the message does not name ([sdk.Late]). Each
+// channel occurs once.
 func Decisions(rules *sdk.Rules, self sdk.Caller, req sdk.Request, into []sdk.Decision) []sdk.Decision {
 	var buf [fewChannels]sdk.Decision
 	serving := Serving(rules, self, req.Carried, buf[:0])
 	start := len(into)
 	into = rules.Arrive(self, sdk.Request{Carried: serving, Seed: req.Seed, Attributes: req.Attributes}, into)
-	copy(into[start:], serving) // Arrive keeps their places, and takes all for carried
+	copy(into[start:], serving) // Arrive keeps the order, but marks all of them as carried
 	return into
 }
 
-// ServingText is [Serving] of a text as it travels, for [tracing.Tracer.Receive],
-// which does the rest of [Decisions]. The text is returned as it came, byte for
-// byte, where nothing is to be corrected, and where it cannot be read.
+// ServingText applies [Serving] to the encoded decisions of a message, for
+// [tracing.Tracer.Receive], which does the rest of [Decisions]. It returns the text unchanged if no
+// decision needs a correction or if the text cannot be parsed.
 func ServingText(rules *sdk.Rules, self sdk.Caller, text string) string {
 	if text == "" {
 		return text
@@ -77,7 +75,7 @@ func ServingText(rules *sdk.Rules, self sdk.Caller, text string) string {
 	return render(tracing.LaneOf(text), seed, hasSeed, serving)
 }
 
-// render writes a text; without a seed it begins with the first decision.
+// render encodes the decisions. Without a seed, the text begins with the first decision.
 func render(lane string, seed sdk.Seed, hasSeed bool, ds []sdk.Decision) string {
 	var buf [128]byte
 	if hasSeed {
@@ -90,7 +88,7 @@ func render(lane string, seed sdk.Seed, hasSeed bool, ds []sdk.Decision) string 
 	return string(tracing.Append(buf[:0], "", 0, ds)[len(seedOfNone):])
 }
 
-// channelOf returns the active channel of which self is a coloured process, or nil.
+// channelOf returns the active channel to which self belongs as a coloured process, or nil.
 func channelOf(rules *sdk.Rules, self sdk.Caller) *sdk.Channel {
 	if self.Color == sdk.Neutral {
 		return nil
@@ -100,7 +98,8 @@ func channelOf(rules *sdk.Rules, self sdk.Caller) *sdk.Channel {
 
 func isOut(ch *sdk.Channel, c sdk.Color) bool { return ch.StageOf(c) < sdk.Registered }
 
-// corrected is d with another colour, if it is another one.
+// corrected returns d with the colour c. If the colour changes, the reason and the revision change
+// too.
 func corrected(d sdk.Decision, c sdk.Color, revision int64) sdk.Decision {
 	if d.Color != c {
 		d.Color, d.Reason, d.Revision = c, sdk.Corrected, revision

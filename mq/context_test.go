@@ -92,7 +92,7 @@ func TestServingText(t *testing.T) {
 		{"b:b:16", ""},
 		{"#7~a:b:16~b:b:2~c:b:3~d:b:9", "#7~a:g:17~c:b:3~d:b:9"},
 		{"#7~a:g:16~c:b:3", "#7~a:g:16~c:b:3"},
-		{"#7~a:b", "#7~a:b"}, // cannot be read: for others to complain about
+		{"#7~a:b", "#7~a:b"}, // invalid, and left for other code to report
 		{"!later", "!later"},
 	} {
 		if got := ServingText(rules, sdk.Caller{Service: "web"}, c.text); got != c.want {
@@ -106,8 +106,8 @@ var (
 	services = map[string]string{"a": "stock", "b": "mail", "c": "pay"}
 )
 
-// genRules draws rules of up to three channels with a service each, as they can
-// be published: of an active one a colour is full.
+// genRules generates valid rules of up to three channels with one service each. An active channel
+// has at least one colour at stage full.
 func genRules(t *rapid.T) *sdk.Rules {
 	var channels []*sdk.Channel
 	for _, name := range []string{"a", "b", "c"} {
@@ -141,7 +141,7 @@ func genSelf(t *rapid.T) sdk.Caller {
 	}
 }
 
-// What holds in a handler, whatever the message carried.
+// These properties of the decisions in a handler hold for every message.
 func TestDecisionsProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rules, self := genRules(t), genSelf(t)
@@ -204,7 +204,7 @@ func checkDecided(t *rapid.T, rules *sdk.Rules, self sdk.Caller, d, was sdk.Deci
 	}
 }
 
-// What a tracer makes of the corrected text is what Decisions says.
+// A tracer that receives the corrected text has the same decisions as Decisions returns.
 func TestTracerAgreesWithDecisions(t *testing.T) {
 	for _, self := range []sdk.Identity{{Service: "stock", Color: sdk.Green}, {Service: "mail"}} {
 		channels := []*sdk.Channel{active("a", sdk.Registered, sdk.Full, "stock"), active("c", sdk.Out, sdk.Full, "pay"), idle("e", "web")}

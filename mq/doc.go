@@ -1,15 +1,14 @@
 // Package mq decides which consumer group owns a message.
 //
-// A subscription has three consumer groups: the base group and one per colour.
-// [Owner] says which of them a message belongs to. It is a function of what the
-// producer stamped on the message and of the [History] of handovers, which only
-// grows, and of nothing else: no clock, no rule of the moment, not who happens
-// to run a group. So every reader comes to the same answer, whenever it reads,
-// and exactly one group handles the message. Draining a colour changes who runs
-// its group, never what the group owns.
+// A subscription has three consumer groups: the base group and one for each colour. [Owner] returns
+// the group that owns a message. The result depends only on the stamp that the producer wrote on
+// the message and on the migration [History]. It does not depend on the time, on the current
+// traffic rules or on the processes that run a group. Published epochs of the history never change,
+// so every reader gets the same result at any time, and exactly one group handles the message.
+// Draining a colour changes which processes run its group, but not which messages the group owns.
 //
-// [Follow] keeps the newest history in a process, and [Run] keeps the process in the
-// groups that [GroupsToRun] names, and in those of lanes ([Lane.RunBy]), over a [Driver]: an adapter to the client of a
-// broker, as package mq/rmq is. A history grows by [History.Open] and
-// [History.Close].
+// [Follow] keeps the newest history in a process. [Run] keeps the process in the consumer groups
+// that [GroupsToRun] returns, and in the groups of lanes that [Lane.RunBy] selects. It joins them
+// through a [Driver], an adapter to the client of a broker, such as package mq/rmq. [History.Open]
+// and [History.Close] add epochs to a history.
 package mq

@@ -7,54 +7,53 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrNoGroup says that the broker does not know a consumer group. Brokers let
-// clients join such a group without a word, and give them nothing.
+// ErrNoGroup means that the broker does not know a consumer group. Brokers accept clients that join
+// such a group without an error, but deliver no messages to them.
 var ErrNoGroup = errors.New("no such consumer group")
 
-// Driver joins the consumer groups of one subscriber: it is an adapter to the
-// client of a message broker, and holds what the user set and the handler. Its
-// methods may be called concurrently.
+// Driver joins the consumer groups of one subscriber. It is an adapter to the client of a message
+// broker and holds the user's settings and the handler. Its methods may be called concurrently.
 type Driver interface {
-	// Join makes the process a member of a group. It returns when the broker has
-	// it in the group's list of members; after an error it is no member. judge is
-	// asked about each message before the handler has it.
+	// Join makes the process a member of a group. It returns when the broker lists the process as a
+	// member. After an error the process is not a member. The member calls judge for each message
+	// before it passes the message to the handler.
 	Join(ctx context.Context, group string, judge Judge) (Member, error)
-	// Members returns colour and lane of each of the group's members, the own
-	// included. Members that are not run by this SDK are strangers: counted, and not
-	// in the list.
+	// Members returns the colour and the lane of each member of the group, including this process.
+	// Members that do not use this SDK are only counted, in strangers.
 	Members(ctx context.Context, group string) (members []sdk.Caller, strangers int, err error)
-	// Backlog returns how many messages of the group have not been confirmed,
-	// over all queues of its topics, foreign ones included, retries too. Where brokers
-	// count what a member has as done, it is how many no member has yet.
+	// Backlog returns the number of unconfirmed messages of the group in all queues of its topics,
+	// including retries and messages that the group does not own. If the broker counts delivered
+	// messages as consumed, it is the number of messages that no member has received yet.
 	Backlog(ctx context.Context, group string) (int64, error)
 }
 
-// Judge says whether the group owns a message of a topic. A message that is not
-// owned is skipped: confirmed, and not handled. Judge blocks while that is not
-// known yet; it returns an error only if ctx ended before, and the message is
-// neither handled nor confirmed then.
+// Judge reports whether the group owns a message of a topic. A message that the group does not own
+// is skipped: it is confirmed without a call of the handler. Judge blocks while the owner is not
+// known yet. It returns an error only if ctx ends first; the message is then neither handled nor
+// confirmed.
 type Judge func(ctx context.Context, topic string, s Stamp) (own bool, err error)
 
-// Member is one membership in one group. Its methods may be called concurrently.
+// Member is the membership of this process in one group. Its methods may be called concurrently.
 type Member interface {
-	// Leave asks for no further messages, waits for the handlers that run, confirms
-	// what they have handled and ends the membership. What it had asked for before may
-	// still be begun, where giving it back would keep it from everybody for a while. When ctx ends, it leaves
-	// without waiting: what is not confirmed then is delivered again to others.
-	// It returns an error then, or if what was handled could not be confirmed.
-	// Later calls return what the first one returned.
+	// Leave stops fetching messages, waits for the running handlers, confirms the handled messages
+	// and ends the membership. Handlers may still start for messages that were fetched before, if
+	// returning these messages would delay them for all members.
+	//
+	// If ctx ends first, Leave ends the membership without waiting further, and the broker delivers
+	// the unconfirmed messages again to other members. Leave then returns an error, as it does if
+	// handled messages could not be confirmed. Later calls return the result of the first call.
 	Leave(ctx context.Context) error
 	// Stats returns counts of this membership.
 	Stats() MemberStats
 }
 
-// MemberStats are counts of messages in one membership.
+// MemberStats counts the messages of one membership.
 type MemberStats struct {
-	Owned    int64 // given to the handler, again after a failure included
-	Skipped  int64 // of another group
-	Failed   int64 // whose handler failed or panicked
-	InFlight int64 // in the handler now
-	Held     int64 // that wait now for the history of handovers
+	Owned    int64 // passed to the handler, including retries after a failure
+	Skipped  int64 // owned by another group
+	Failed   int64 // handler returned an error or panicked
+	InFlight int64 // in a handler now
+	Held     int64 // waiting now for a newer migration history
 }
 
 // Add returns the sum of two counts.

@@ -15,14 +15,13 @@ func NewMark() string {
 	return hex.EncodeToString(b[:])
 }
 
-// Open returns the history with one epoch more, from which on messages for the
-// given subscriptions belong to coloured groups, by their colour in the channel of
-// the subscriber's service. From and To of the entries are not looked at. An entry
-// that is open already is an error, as is one that cannot be in a history.
+// Open returns the history with one more epoch. From this epoch on, messages of the given
+// subscriptions belong to the coloured groups, by their colour in the entry's channel. Open ignores
+// From and To of the entries. It returns an error if a subscription is already open or if an entry
+// is invalid.
 //
-// The coloured groups must be there before it is published, with offsets at which
-// no message of the new epoch is left out. Until they have members their messages
-// wait.
+// Before the caller publishes the history, the coloured groups must exist, with offsets that
+// include all messages of the new epoch. Until the groups have members, their messages wait.
 func (h *History) Open(mark string, entries ...Entry) (*History, error) {
 	next, err := h.advanced(mark)
 	if err != nil {
@@ -39,10 +38,10 @@ func (h *History) Open(mark string, entries ...Entry) (*History, error) {
 	return next.checked(h, len(entries))
 }
 
-// Close returns the history with one epoch more, from which on messages for the
-// given subscriptions belong to their base groups again. The coloured groups stay
-// prepared, until somebody has seen that they are empty. A subscription that is
-// not open is an error.
+// Close returns the history with one more epoch. From this epoch on, messages of the given
+// subscriptions belong to their base groups again. The coloured groups remain prepared until
+// [History.Retire], which requires that they are empty. Close returns an error if a subscription is
+// not open.
 func (h *History) Close(mark string, subs ...Subscription) (*History, error) {
 	next, err := h.advanced(mark)
 	if err != nil {
@@ -59,10 +58,10 @@ func (h *History) Close(mark string, subs ...Subscription) (*History, error) {
 	return next.checked(h, len(subs))
 }
 
-// Rekey returns the history with one epoch more, from which on the colour of a
-// message in another channel says which coloured group it belongs to. It is for a
-// service that has moved there, with all its subscriptions at once; one that is not
-// open is an error.
+// Rekey returns the history with one more epoch. From this epoch on, the colour of a message in the
+// given channel selects the coloured group. Use it for a service that has moved to another channel,
+// with all subscriptions of the service at once. Rekey returns an error if a subscription is not
+// open.
 func (h *History) Rekey(mark, channel string, subs ...Subscription) (*History, error) {
 	next, err := h.advanced(mark)
 	if err != nil {
@@ -79,7 +78,7 @@ func (h *History) Rekey(mark, channel string, subs ...Subscription) (*History, e
 	return next.checked(h, len(subs))
 }
 
-// open returns the subscription's entry without an end; nil: there is none.
+// open returns the subscription's entry that has no end, or nil.
 func (h *History) open(sub Subscription) *Entry {
 	i := slices.IndexFunc(h.Entries, func(e Entry) bool { return e.Subscription == sub && e.Lane == "" && e.To == 0 })
 	if i < 0 {
@@ -88,8 +87,8 @@ func (h *History) open(sub Subscription) *Entry {
 	return &h.Entries[i]
 }
 
-// Prepare returns the history, at the same epoch, with the subscriptions prepared:
-// processes join their coloured groups, which must be there, and which own nothing
+// Prepare returns the history with the subscriptions prepared, at the same epoch. Processes then
+// join the coloured groups of these subscriptions. The groups must exist; they do not own messages
 // yet.
 func (h *History) Prepare(subs ...Subscription) (*History, error) {
 	next := h.revised()
@@ -101,9 +100,10 @@ func (h *History) Prepare(subs ...Subscription) (*History, error) {
 	return next.checked(h, len(subs))
 }
 
-// Retire returns the history, at the same epoch, with the subscriptions prepared no
-// more: processes leave their coloured groups. They must be closed, and their groups
-// empty: what is in them then is handled by nobody until they are prepared again.
+// Retire returns the history with the subscriptions no longer prepared, at the same epoch.
+// Processes then leave the coloured groups of these subscriptions. The subscriptions must be closed
+// and their coloured groups must be empty: messages that remain in them are not handled until the
+// subscriptions are prepared again.
 func (h *History) Retire(subs ...Subscription) (*History, error) {
 	next := h.revised()
 	for _, sub := range subs {
@@ -119,7 +119,7 @@ func (h *History) Retire(subs ...Subscription) (*History, error) {
 	return next.checked(h, len(subs))
 }
 
-// revised returns a copy of the next revision.
+// revised returns a copy with the next revision.
 func (h *History) revised() *History {
 	next := *h
 	next.Revision++
@@ -127,7 +127,7 @@ func (h *History) revised() *History {
 	return &next
 }
 
-// advanced returns a copy of the next revision, with one epoch more.
+// advanced returns a copy with the next revision and one more epoch.
 func (h *History) advanced(mark string) (*History, error) {
 	if !isMark(mark) {
 		return nil, fmt.Errorf("%w: %q is no mark, see NewMark", ErrHistory, mark)
@@ -138,7 +138,7 @@ func (h *History) advanced(mark string) (*History, error) {
 	return next, nil
 }
 
-// checked returns a history that was made after prev by n changes.
+// checked validates h, which results from n changes to prev, and returns it.
 func (h *History) checked(prev *History, n int) (*History, error) {
 	if n == 0 {
 		return nil, fmt.Errorf("%w: no subscription", ErrHistory)

@@ -15,42 +15,42 @@ import (
 
 // Limits of a [Follower].
 const (
-	followPoll  = 30 * time.Second // between two reads, about
-	followRead  = 10 * time.Second // for one read
-	followRetry = time.Second      // after a read that failed while a message is held
+	followPoll  = 30 * time.Second // between two reads, plus up to 10 %
+	followRead  = 10 * time.Second // timeout of one read
+	followRetry = time.Second      // after a failed read while a message is held
 
-	// lag is how long a message of an epoch that the history does not have is held
-	// at least, while the history is read again: a server of a cluster may be behind
-	// the one that the producer heard it from.
+	// lag is the minimum time for which a message of an unknown epoch is held while the process
+	// reads the history again. The server that the process reads from may lag behind the server
+	// that the producer read from.
 	lag = 30 * time.Second
 
-	// maxForged bounds how many epochs that nobody published are remembered.
+	// maxForged limits the number of remembered epochs that were never published.
 	maxForged = 64
 )
 
-// Follower keeps the newest [History] of handovers in a process. Its methods may
-// be called concurrently.
+// Follower keeps the newest migration [History] in a process. Its methods may be called
+// concurrently.
 type Follower struct {
 	source  sdk.Source
 	log     *slog.Logger
 	client  *sdk.Client
 	history atomic.Pointer[History]
 	held    atomic.Int64
-	hurry   chan struct{} // a message is held: read now
-	older   time.Time     // since when reads bring an older history; of run alone
+	hurry   chan struct{} // requests an immediate read because a message is held
+	older   time.Time     // start of the period in which reads return an older history; used only by run
 
 	mu      sync.Mutex
-	last    time.Time     // when the newest read that brought an answer was begun; zero: none has
-	failed  error         // why the newest read brought none
-	changed chan struct{} // closed when the history changes, and after each read
-	problem error         // why the newest document is not followed
+	last    time.Time     // start time of the newest successful read; zero before the first one
+	failed  error         // error of the newest read, nil if it succeeded
+	changed chan struct{} // closed when the history changes and after each read
+	problem error         // why the newest document was rejected
 	forged  map[string]bool
 	subs    map[int]func()
 	nextSub int
 }
 
-// Follow reads the history of handovers from where the rules come from, and
-// follows it until the client's shutdown.
+// Follow reads the migration history from the source of the traffic rules and follows its changes
+// until the client is shut down.
 func Follow(client *sdk.Client) *Follower {
 	f := &Follower{
 		client: client, source: client.Source(), log: client.Logger(), hurry: make(chan struct{}, 1), changed: make(chan struct{}),
@@ -76,23 +76,23 @@ func Follow(client *sdk.Client) *Follower {
 	return f
 }
 
-// History returns the newest history; before the first read, and without a
-// document, that before the first handover.
+// History returns the newest history. Before the first read, and if there is no document, it
+// returns the empty history at epoch 0.
 func (f *Follower) History() *History { return f.history.Load() }
 
-// Held is how many messages wait now for a newer history.
+// Held returns the number of messages that currently wait for a newer history.
 func (f *Follower) Held() int64 { return f.held.Load() }
 
-// Problem says why the document as it is now is not followed, or nil: it cannot be
-// read, or it takes back what an earlier one said.
+// Problem returns why the current document was rejected, or nil. A document is rejected if it
+// cannot be parsed or if it changes a published epoch.
 func (f *Follower) Problem() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.problem
 }
 
-// Loaded waits until the document was read and can be followed. If ctx ends before,
-// the error says what stands in the way.
+// Loaded blocks until a valid document was read. If ctx ends first, it returns an error with the
+// cause.
 func (f *Follower) Loaded(ctx context.Context) error {
 	for {
 		f.mu.Lock()
@@ -109,10 +109,11 @@ func (f *Follower) Loaded(ctx context.Context) error {
 	}
 }
 
-// followed reports whether the process knows the history; f.mu is held.
+// followed reports whether the process knows the current history. The caller holds f.mu.
 func (f *Follower) followed() bool { return !f.last.IsZero() && f.problem == nil }
 
-// behind says in a report what the process lacks of the history.
+// behind returns the entry for the process's report if the process does not know the current
+// history.
 func (f *Follower) behind() (blind []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -122,8 +123,8 @@ func (f *Follower) behind() (blind []string) {
 	return blind
 }
 
-// subscribe calls changed after each change of the history, until stop is called.
-// changed must not block.
+// subscribe registers changed, which is called after each change of the history until the caller
+// calls stop. changed must not block.
 func (f *Follower) subscribe(changed func()) (stop func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -171,12 +172,13 @@ func (f *Follower) run(ctx context.Context) {
 	}
 }
 
-// watch has changes pushed; nil if that is not possible now.
+// watch subscribes to changes of the document. It returns nil if the source refuses the
+// subscription.
 func (f *Follower) watch(pushed chan<- string) (stop func()) {
 	stop, err := f.source.Watch(DataID, func(doc string) {
 		select {
 		case pushed <- doc:
-		default: // the poll will find it
+		default: // the next poll reads it
 		}
 	})
 	if err != nil {
@@ -186,7 +188,7 @@ func (f *Follower) watch(pushed chan<- string) (stop func()) {
 	return stop
 }
 
-// read reads the document, and reports whether there was an answer.
+// read loads the document and reports whether the source returned it.
 func (f *Follower) read(ctx context.Context) bool {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, followRead)
@@ -197,7 +199,7 @@ func (f *Follower) read(ctx context.Context) bool {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.failed = err // the client logs a source that does not answer
+	f.failed = err // the client logs an unreachable source
 	if err == nil {
 		f.last = began
 	}
@@ -205,8 +207,8 @@ func (f *Follower) read(ctx context.Context) bool {
 	return err == nil
 }
 
-// judge takes over a document if it goes on from the history. An older one may
-// come late by a push, and for a while also by a read from a server that is behind.
+// judge adopts a document if it continues the current history. An older document may arrive late:
+// by a push, or for up to lag also by a read from a server that lags behind.
 func (f *Follower) judge(doc string, read bool) {
 	before := f.history.Load()
 	h, err := ParseHistory(doc)
@@ -241,7 +243,7 @@ func (f *Follower) judge(doc string, read bool) {
 	}
 }
 
-// announce tells of a new history.
+// announce notifies the subscribers of a new history.
 func (f *Follower) announce() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -249,20 +251,19 @@ func (f *Follower) announce() {
 	for _, call := range f.subs {
 		call()
 	}
-	f.client.Recheck() // what the process follows is in its report
+	f.client.Recheck() // the report of the process contains the history's epoch
 }
 
-// wake lets those look again who wait for something; f.mu is held.
+// wake wakes all goroutines that wait for f.changed. The caller holds f.mu.
 func (f *Follower) wake() {
 	close(f.changed)
 	f.changed = make(chan struct{})
 }
 
-// Owner says which group of the subscription owns a message. A message of an
-// epoch that is not known yet is held: Owner blocks, and reads the history again,
-// until it is known, or ctx ends, which is the only error. An epoch that is in
-// none of the histories read in the next 30 s was never published: the message
-// belongs to base, and so do all later ones of that epoch.
+// Owner returns the group of the subscription that owns a message. If the epoch of the message is
+// not known yet, Owner blocks and reads the history again until the epoch is known. It returns an
+// error only if ctx ends first. If the epoch is still unknown after 30 s, it was never published:
+// the base group owns this message and all later messages of that epoch.
 func (f *Follower) Owner(ctx context.Context, sub Subscription, s Stamp) (Ownership, error) {
 	if o := Owner(f.history.Load(), sub, s); !o.Ahead {
 		return o, nil
@@ -273,7 +274,8 @@ func (f *Follower) Owner(ctx context.Context, sub Subscription, s Stamp) (Owners
 func (f *Follower) hold(ctx context.Context, sub Subscription, s Stamp) (Ownership, error) {
 	f.held.Add(1)
 	defer f.held.Add(-1)
-	settled := time.Now().Add(lag) // a read that is begun then knows all that was published before the message
+	// A read that starts later returns every epoch that was published before the message was sent.
+	settled := time.Now().Add(lag)
 	key := s.Property()
 	poke(f.hurry)
 	retry := time.NewTicker(followRetry)

@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// lockedLog is a log that many write.
+// lockedLog is a log that several goroutines may write.
 type lockedLog struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -32,7 +32,7 @@ func (l *lockedLog) has(s string) bool {
 	return strings.Contains(l.text.String(), s)
 }
 
-// subscriberWorld is processes that read the same documents, in a bubble.
+// subscriberWorld contains processes that read the same documents, in a synctest bubble.
 type subscriberWorld struct {
 	t      *testing.T
 	source *sdk.MemorySource
@@ -48,7 +48,7 @@ func newSubscribers(t *testing.T, channels ...*sdk.Channel) *subscriberWorld {
 	return &subscriberWorld{t, source, &lockedLog{}}
 }
 
-// client starts a process of the service stock, which is shut down at the end.
+// client starts a process of the service stock. The test shuts it down at the end.
 func (w *subscriberWorld) client(c sdk.Color) *sdk.Client {
 	w.t.Helper()
 	return w.process(sdk.Identity{Service: "stock", Color: c})
@@ -119,7 +119,7 @@ func TestFollow(t *testing.T) {
 	})
 }
 
-// A message of a newer epoch waits until the process knows it.
+// A message of a newer epoch waits until the process knows the epoch.
 func TestFollowerHolds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		open, _ := opened(t)
@@ -157,7 +157,7 @@ func TestFollowerHolds(t *testing.T) {
 	})
 }
 
-// A read that was begun before the message could have been published does not count.
+// A read that started before the message could have been published does not count.
 func TestFollowerWaitsForAFreshRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		open, _ := opened(t)
@@ -172,13 +172,13 @@ func TestFollowerWaitsForAFreshRead(t *testing.T) {
 			o, _ := f.Owner(t.Context(), sub, open.Stamp("a:b:17"))
 			done <- o
 		}()
-		time.Sleep(time.Second) // an answer of a server that is behind
+		time.Sleep(time.Second) // long enough for a read from a server that lags behind
 		w.source.SetError(errors.New("away"))
 		time.Sleep(2 * lag)
 		if len(done) > 0 {
 			t.Fatalf("answered %+v by an old read", <-done)
 		}
-		w.publish(open) // before a read succeeds: the next one is the last that is waited for
+		w.publish(open) // before a read succeeds: the next read is the last one that Owner waits for
 		w.source.SetError(nil)
 		if o := <-done; o.Color != sdk.Blue {
 			t.Errorf("got %+v, want blue", o)
@@ -187,8 +187,8 @@ func TestFollowerWaitsForAFreshRead(t *testing.T) {
 	})
 }
 
-// An epoch that nobody published is base's, but only after the history was read
-// long enough after the message was there.
+// Messages of an epoch that was never published belong to the base group, but only after a read
+// that started long enough after the message arrived.
 func TestFollowerGivesUpOnForgedEpochs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newSubscribers(t)

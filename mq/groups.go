@@ -6,11 +6,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Groups is a set of the three groups of a subscription, each named by its
-// colour; [sdk.Neutral] is the base group.
+// Groups is a set of the three groups of a subscription. Each group is identified by its colour;
+// [sdk.Neutral] stands for the base group.
 type Groups uint8
 
-// GroupsOf returns the set of the groups of these colours.
+// GroupsOf returns the set of the groups of the given colours.
 func GroupsOf(colors ...sdk.Color) Groups {
 	var g Groups
 	for _, c := range colors {
@@ -19,13 +19,14 @@ func GroupsOf(colors ...sdk.Color) Groups {
 	return g
 }
 
-// AllGroups is base, blue and green.
+// AllGroups contains the base group and both coloured groups.
 const AllGroups Groups = 1<<sdk.Neutral | 1<<sdk.Blue | 1<<sdk.Green
 
-// Has reports whether the group of the colour is in the set.
+// Has reports whether the set contains the group of the colour.
 func (g Groups) Has(c sdk.Color) bool { return g&(1<<c) != 0 }
 
-// String names the groups, base first: "base+blue"; the empty set is "none".
+// String returns the names of the groups, with base first, such as "base+blue". The empty set is
+// "none".
 func (g Groups) String() string {
 	var names []string
 	for _, c := range [...]sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green} {
@@ -43,32 +44,32 @@ func (g Groups) String() string {
 	return strings.Join(names, "+")
 }
 
-// IsOpen reports whether messages sent now belong to the subscription's coloured
-// groups, by their colour.
+// IsOpen reports whether new messages of the subscription belong to its coloured groups, by their
+// colour.
 func (h *History) IsOpen(sub Subscription) bool {
 	spans := h.spans[way{Subscription: sub}]
 	return len(spans) > 0 && spans[len(spans)-1].to == 0
 }
 
-// GroupsToRun says which groups of a subscription the process self is to run. It
-// is pure.
+// GroupsToRun returns the groups of a subscription that the process self must run. It is a pure
+// function.
 //
-// The coloured groups are there to be run while the history has the subscription
-// open or prepared: from before a handover, so that it finds their members up,
-// until after the way back, when they are empty and retired. Without them there
-// is only base.
+// Processes run the coloured groups while the subscription is open or prepared in the history. This
+// period begins before the migration, so that the groups already have members when they get their
+// first messages. It ends after the return to one group, when the coloured groups are empty and
+// retired. Outside this period there is only the base group.
 //
-//   - A process in a lane runs none of them: it has a group of its own, see [Lane].
-//   - A process without a colour runs base.
-//   - A coloured process that has read no rules yet in its life runs none.
-//   - While no release runs in its service: base and its own colour's.
-//   - In an active channel: base at stage full only, its own colour's from stage
-//     consuming on, and the other colour's from there on while the other one is
-//     below consuming. Below consuming it runs none.
+//   - A process in a lane runs none of these groups. It runs the group of its lane, see [Lane].
+//   - A process without a colour runs the base group.
+//   - A coloured process runs no group until it has read the traffic rules once.
+//   - While its service is not in an active channel, a coloured process runs the base group and the
+//     group of its own colour.
+//   - In an active channel, a process runs the base group only at stage full. From stage consuming
+//     on it runs the group of its own colour, and also the group of the other colour while that
+//     colour is below consuming. Below consuming it runs none.
 //
-// So of two colours one of which is full, each group has one that runs it, and
-// each coloured group exactly one. Which messages are handled by a group
-// never depends on who runs it.
+// At least one colour is full, so every group is run, and each coloured group by exactly one
+// colour. The processes that run a group have no influence on which messages the group owns.
 func GroupsToRun(rules *sdk.Rules, self sdk.Caller, h *History, sub Subscription) Groups {
 	if self.Lane != "" {
 		return 0
@@ -100,23 +101,23 @@ func GroupsToRun(rules *sdk.Rules, self sdk.Caller, h *History, sub Subscription
 	return g & existing
 }
 
-// Running is what a process reports of one subscription: which groups it is a
-// member of, queues assigned and all.
+// Running contains the groups of one subscription in which a process is a member, with queues
+// assigned.
 type Running struct {
 	Color  sdk.Color
 	Groups Groups
 }
 
-// MayLeave says which groups a process of the given colour may leave now. It
-// joins what it is to run at once; it leaves a group that it is not to run any
-// more only when a process of another colour, or of none, reports that it runs it:
-// a colour takes over a group before the other lets go. (Processes of the same
-// colour leave as well, and do not count.)
+// MayLeave returns the groups that a process of the given colour may leave now. A process joins a
+// new group at once. It leaves a group that it no longer has to run only when a process of another
+// colour, or without a colour, reports that it runs the group. So one colour takes over a group
+// before the other colour leaves. Processes of the same colour do not count, because they leave as
+// well.
 //
-// A group that nobody takes over is never left: with no live process of the other
-// colour, the messages are still handled. Reports may be old, by a change of the
-// rules or by a crash; then a group can be without a member until the one who
-// is to run it has joined, which costs time and no message.
+// A process does not leave a group that no other process takes over: if the other colour has no
+// live process, the messages are still handled. Reports can be outdated after a change of the rules
+// or after a crash. The group may then have no member until the other colour has joined. Its
+// messages are delayed, not lost.
 func MayLeave(color sdk.Color, runs, toRun Groups, others []Running) Groups {
 	var taken Groups
 	for _, o := range others {

@@ -13,7 +13,8 @@ const (
 	greenGroup = Groups(1 << sdk.Green)
 )
 
-// opened returns a history that has the subscription open, and one that closed it again.
+// opened returns a history in which the subscription is open, and the next one, in which it is
+// closed again.
 func opened(t *testing.T) (open, closed *History) {
 	t.Helper()
 	e := Entry{Service: "stock", Subscription: sub, Channel: "a", From: 1}
@@ -80,8 +81,7 @@ func TestGroupsToRun(t *testing.T) {
 	}
 }
 
-// everyRules returns the rules of every pair of stages that can be published, and
-// of the idle channel.
+// everyRules returns the rules for every valid pair of stages and for the idle channel.
 func everyRules() (list []*sdk.Rules, names []string) {
 	list, names = append(list, rulesOf(idle("a", "stock"))), append(names, "idle")
 	for _, b := range stages {
@@ -94,8 +94,8 @@ func everyRules() (list []*sdk.Rules, names []string) {
 	return list, names
 }
 
-// At every stage each group is run; a coloured one by one colour only, base by
-// colours at full only, and a colour below consuming runs nothing.
+// At every stage each group is run: a coloured group by exactly one colour, and the base group only
+// by colours at full. A colour below consuming runs no group.
 func TestGroupsToRunAtEveryStage(t *testing.T) {
 	open, _ := opened(t)
 	list, names := everyRules()
@@ -122,10 +122,10 @@ func TestGroupsToRunAtEveryStage(t *testing.T) {
 	}
 }
 
-// process is one of a model of two of each colour.
+// process is one process of a model that has two processes of each colour.
 type process struct {
 	color        sdk.Color
-	now          bool // knows the newest rules
+	now          bool // has the newest rules
 	runs, before Groups
 	after        Groups
 }
@@ -146,7 +146,7 @@ func (w world) run() (all Groups) {
 	return all
 }
 
-// next returns every state that one step of one process leads to: it learns the
+// next returns every state that one step of one process leads to. In a step, a process receives the
 // rules, or joins or leaves one group.
 func (w world) next(leave func(w world, i int) Groups) (list []world) {
 	for i, p := range w {
@@ -182,10 +182,10 @@ func waiting(w world, i int) Groups {
 	return MayLeave(w[i].color, w[i].runs, w[i].toRun(), others)
 }
 
-// hasty leaves at once.
+// hasty leaves a group without waiting for a successor.
 func hasty(w world, i int) Groups { return w[i].runs &^ w[i].toRun() }
 
-// explored is what all interleavings of a change came to.
+// explored is the result of all interleavings of a change.
 type explored struct{ orphaned, stuck bool }
 
 func exploreChange(before, after colorGroups, leave func(w world, i int) Groups) (x explored) {
@@ -218,31 +218,29 @@ func exploreChange(before, after colorGroups, leave func(w world, i int) Groups)
 	return x
 }
 
-// colorGroups is what each colour is to run.
+// colorGroups contains the groups that each colour must run.
 type colorGroups map[sdk.Color]Groups
 
-// From every pair of stages to every other, in whatever order the processes hear
-// of it and act: no group is ever without a member, and all come to run what they
-// are to run.
+// For every change between two pairs of stages, and in every order in which the processes receive
+// the rules and act: each group always has a member, and in the end each process runs the groups
+// that it must run.
 func TestMayLeaveKeepsEveryGroupRunning(t *testing.T) {
 	open, _ := opened(t)
 	list, names := everyRules()
 	toRun := func(rules *sdk.Rules) colorGroups {
 		return colorGroups{sdk.Blue: GroupsToRun(rules, of(sdk.Blue), open, sub), sdk.Green: GroupsToRun(rules, of(sdk.Green), open, sub)}
 	}
-	hastyOrphans := 0
+	hastyOrphans := false
 	for i, before := range list {
 		for j, after := range list {
 			change := names[i] + " to " + names[j]
 			if got := exploreChange(toRun(before), toRun(after), waiting); got != (explored{}) {
 				t.Errorf("%s: %+v", change, got)
 			}
-			if exploreChange(toRun(before), toRun(after), hasty).orphaned {
-				hastyOrphans++
-			}
+			hastyOrphans = hastyOrphans || exploreChange(toRun(before), toRun(after), hasty).orphaned
 		}
 	}
-	if hastyOrphans == 0 {
+	if !hastyOrphans {
 		t.Error("the model cannot fail: no change orphans a group although processes leave at once")
 	}
 }

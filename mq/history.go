@@ -13,69 +13,68 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// DataID is the name of the history's document, beside the rules.
+// DataID is the data ID of the history document. It is stored next to the traffic rules.
 const DataID = "bluegreen.mq"
 
-// Errors of histories; they are wrapped with what is wrong and where.
+// Errors of histories. They are wrapped with the invalid value and its position.
 var (
 	ErrHistory   = errors.New("invalid history of handovers")
 	ErrRewritten = errors.New("history of handovers is rewritten")
 )
 
-// markSize is the length of an epoch's mark.
+// markSize is the length of an epoch's mark in characters.
 const markSize = 8
 
-// History is the record of all handovers: which subscriptions have had coloured
-// groups, and for messages of which epochs. It only grows: each publish adds one
-// epoch, and nothing that is said of an earlier epoch ever changes; of lanes that have
-// ended it is left out when nobody needs it any more, see [History.ForgetLanes]. A History is
-// immutable once parsed; its methods may be called concurrently.
+// History records all migrations: which subscriptions have had coloured groups, and for the
+// messages of which epochs. A history only grows. Each migration adds an epoch, and the entries of
+// earlier epochs do not change. Entries of lanes that have ended are the only exception: they are
+// removed when no group needs them any more, see [History.ForgetLanes]. A History is immutable
+// after parsing; its methods may be called concurrently.
 type History struct {
 	APIVersion string   `yaml:"apiVersion"`
 	Requires   []string `yaml:"requires,omitempty"`
-	Epoch      int64    `yaml:"epoch"`      // the newest epoch; 0 before the first handover
-	Marks      []string `yaml:"marks,flow"` // of the epochs 1..Epoch, random: no two timelines share one
-	Entries    []Entry  `yaml:"entries"`    // per subscription in rising order
+	Epoch      int64    `yaml:"epoch"` // the newest epoch; 0 before the first migration
+	// Marks contains a random mark for each epoch 1..Epoch. No two timelines share a mark.
+	Marks   []string `yaml:"marks,flow"`
+	Entries []Entry  `yaml:"entries"` // in ascending order for each subscription
 
-	// Prepared are subscriptions whose coloured groups exist although no entry is
-	// open: before a handover, so that it finds members in them, and after the way
-	// back until they are empty. It says nothing of who owns a message, and changes
-	// without an epoch.
+	// Prepared lists subscriptions whose coloured groups exist although no entry is open. This is
+	// the case before a migration, so that the groups already have members, and after the return to
+	// one group until the coloured groups are empty. Prepared has no influence on the owner of a
+	// message and changes without a new epoch.
 	Prepared []Subscription `yaml:"prepared,omitempty"`
 
-	// Forgotten is the epoch before which lanes began that may be left out, as all groups
-	// have read on past their messages. See [History.ForgetLanes].
+	// Forgotten is an epoch. Entries of lanes that began before it may be missing, because all
+	// groups have read past the messages of these lanes. See [History.ForgetLanes].
 	Forgotten int64 `yaml:"forgotten,omitempty"`
 
-	// Revision grows with each publish, by which a reader knows a document that
-	// comes late.
+	// Revision grows with each publish, so that a reader recognizes an outdated document.
 	Revision int64 `yaml:"revision"`
 
 	spans map[way][]span
-	lanes map[Subscription][]Lane // whose groups are there
+	lanes map[Subscription][]Lane // with a group that exists
 }
 
-// Entry says that a subscription's messages of the epochs From <= e < To belong
-// to coloured groups, by their colour in the channel; or those in a lane, to a lane's
-// group.
+// Entry assigns the messages of a subscription that were sent in the epochs From <= e < To: to the
+// coloured groups, by their colour in the channel, or to the group of a lane.
 type Entry struct {
 	Service      string `yaml:"service"`
 	Subscription `yaml:",inline"`
 	Channel      string `yaml:"channel,omitempty"`
-	// Lane is whose messages the entry is about, instead of a channel, and By are the
-	// lanes whose processes run the group that gets them, by rank: the first has given
-	// it its name. It is the lane itself, or the next of its parents that has the
-	// service.
+	// Lane is set instead of Channel if the entry applies to messages in this lane. By lists the
+	// lanes whose processes run the group that owns these messages, in order of priority. The first
+	// one gives the group its name: it is Lane itself, or the nearest of its parents that contains
+	// the service.
 	Lane string   `yaml:"lane,omitempty"`
 	By   []string `yaml:"by,omitempty,flow"`
 	From int64    `yaml:"from"`
 	To   int64    `yaml:"to,omitempty"` // 0: no end yet
 
-	// Retired says that the groups were seen to be empty after the end.
+	// Retired is set when the groups were empty after the end of the entry.
 	Retired bool `yaml:"retired,omitempty"`
 }
 
-// Subscription is a base consumer group's interest in a topic.
+// Subscription is a topic to which a base consumer group subscribes.
 type Subscription struct {
 	Group string `yaml:"group"`
 	Topic string `yaml:"topic"`
@@ -83,7 +82,7 @@ type Subscription struct {
 
 func (s Subscription) String() string { return s.Group + "@" + s.Topic }
 
-// way is where messages go that are in a lane, or in none.
+// way identifies the messages of a subscription that are in one lane, or in none.
 type way struct {
 	Subscription
 
@@ -100,17 +99,17 @@ func (w way) String() string {
 type span struct {
 	from, to int64
 	channel  string
-	by       string // the lanes of an entry, with commas
+	by       string // Entry.By, separated by commas
 }
 
-// group returns the lane whose group it is; "": none's.
+// group returns the lane that gives the group its name, or "" if the span is not for a lane.
 func (s *span) group() string {
 	lane, _, _ := strings.Cut(s.by, ",")
 	return lane
 }
 
-// ParseHistory reads the document; "" is the history before the first handover.
-// Unknown fields are ignored, features named in requires are not.
+// ParseHistory parses the history document. "" is the history before the first migration. Unknown
+// fields are ignored, but an unknown feature in requires is an error.
 func ParseHistory(doc string) (*History, error) {
 	h := &History{APIVersion: sdk.APIVersion}
 	dec := yaml.NewDecoder(bytes.NewReader([]byte(doc)))
@@ -123,7 +122,7 @@ func ParseHistory(doc string) (*History, error) {
 	return h, nil
 }
 
-// index checks the history and makes it ready for [Owner].
+// index validates the history and builds the index for [Owner].
 func (h *History) index() error {
 	switch {
 	case h.APIVersion != sdk.APIVersion:
@@ -151,7 +150,7 @@ func (h *History) index() error {
 		}
 	}
 	h.spans, h.lanes = map[way][]span{}, map[Subscription][]Lane{}
-	channels := map[string]string{} // of the services with an open entry
+	channels := map[string]string{} // by service, for open entries
 	for i, e := range h.Entries {
 		if err := h.add(e, channels); err != nil {
 			return fmt.Errorf("entries[%d]: %s: %w", i, way{e.Subscription, e.Lane}, err)
@@ -190,13 +189,12 @@ func (h *History) add(e Entry, channels map[string]string) error {
 	return nil
 }
 
-// IsPrepared reports whether the subscription's coloured groups are said to exist
-// although no entry is open.
+// IsPrepared reports whether the history lists the subscription as prepared: its coloured groups
+// exist although no entry is open.
 func (h *History) IsPrepared(sub Subscription) bool { return slices.Contains(h.Prepared, sub) }
 
-// IsReturning reports whether the subscription's coloured groups still have
-// messages of their own, although new ones are base's: it was closed, and not
-// retired since.
+// IsReturning reports whether the subscription is closed but not retired: new messages belong to
+// the base group, and the coloured groups may still contain messages of their own.
 func (h *History) IsReturning(sub Subscription) bool {
 	for _, e := range slices.Backward(h.Entries) {
 		if e.Subscription == sub && e.Lane == "" {
@@ -206,22 +204,22 @@ func (h *History) IsReturning(sub Subscription) bool {
 	return false
 }
 
-// before reports whether h was published before o, if they are of one timeline.
+// before reports whether h was published before o. Both must belong to the same timeline.
 func (h *History) before(o *History) bool {
 	return h.Epoch < o.Epoch || h.Epoch == o.Epoch && h.Revision < o.Revision
 }
 
-// equal reports whether two histories, one of which follows the other, say the same.
+// equal reports whether two histories, one of which follows the other, have the same content.
 func (h *History) equal(o *History) bool {
 	return h.Epoch == o.Epoch && slices.Equal(h.Prepared, o.Prepared)
 }
 
-// Document renders the history for publishing.
+// Document returns the history as a document to publish.
 func (h *History) Document() (string, error) { return sdk.Render(h) }
 
-// Follows reports [ErrRewritten] unless h is prev with epochs added: everything
-// that prev says of the epochs up to its own, h says too. It is asked before a
-// publish, and by every reader of a newer history.
+// Follows returns [ErrRewritten] unless h continues prev: all epochs of prev and their entries must
+// be unchanged in h. The publisher calls it before each publish, and every reader for each newer
+// history.
 func (h *History) Follows(prev *History) error {
 	if h.Epoch < prev.Epoch {
 		return fmt.Errorf("%w: epoch %d after %d", ErrRewritten, h.Epoch, prev.Epoch)
@@ -251,7 +249,7 @@ func (h *History) Follows(prev *History) error {
 	return nil
 }
 
-// begun returns the span that begins with an epoch, or nil.
+// begun returns the span that begins at the epoch from, or nil.
 func (h *History) begun(w way, from int64) *span {
 	spans := h.spans[w]
 	if i := slices.IndexFunc(spans, func(s span) bool { return s.from == from }); i >= 0 {
@@ -260,7 +258,7 @@ func (h *History) begun(w way, from int64) *span {
 	return nil
 }
 
-// ends reports whether s is was, which had no end, with one after the epoch.
+// ends reports whether s equals was, except that s ends after the epoch and was had no end.
 func (s span) ends(was span, epoch int64) bool {
 	return was.to == 0 && s.to > epoch && s.from == was.from && s.channel == was.channel && s.by == was.by
 }

@@ -8,29 +8,30 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// withLanes is what a reader has to know of a history with lanes: one that does not
-// would take their messages for others'.
+// withLanes is the feature that a reader must support to use a history with lanes. Without it, the
+// reader would assign messages of lanes to other groups.
 const withLanes = "lanes"
 
-// Lane is a lane that has a consumer group of its own beside the groups of a
-// subscription. The group owns messages that were sent in the lane; who runs it does
-// not change that, as with colours.
+// Lane is a lane that has its own consumer group in addition to the groups of a subscription. The
+// group owns the messages that were sent in the lane. As with colours, this does not depend on the
+// processes that run the group.
 type Lane struct {
 	Name string
-	// By are the lanes whose processes run the group, by rank: the lane itself, then its
-	// parents that have the service. After them comes the baseline.
+	// By lists the lanes whose processes run the group, in order of priority: the lane itself, then
+	// its parents that contain the service. The baseline has the lowest priority.
 	By []string
 }
 
-// GroupOfLane returns the name of the group of a lane beside a subscription's base group.
+// GroupOfLane returns the name of the lane's group for the given base group.
 func GroupOfLane(base, lane string) string { return base + "__lane_" + lane }
 
-// Lanes returns the lanes that have a group beside those of the subscription, from their
-// first message on until the group was seen to be empty.
+// Lanes returns the lanes that have a group for the subscription. A lane is listed from the epoch
+// in which its messages get their own group until that group is retired.
 func (h *History) Lanes(sub Subscription) []Lane { return h.lanes[sub] }
 
-// rank says how a process stands among those that run the lane's group where nobody
-// before them does. base says whether it runs the subscription's base group.
+// rank returns the priority of a process for running the lane's group; 0 is the highest. ok is
+// false if the process never runs it. base reports whether the process runs the subscription's base
+// group.
 func (l *Lane) rank(self sdk.Caller, base bool) (rank int, ok bool) {
 	if self.Lane == "" {
 		return len(l.By), base
@@ -39,9 +40,9 @@ func (l *Lane) rank(self sdk.Caller, base bool) (rank int, ok bool) {
 	return rank, rank >= 0
 }
 
-// RunBy says whether a process is to run the lane's group, which has these members now:
-// if nobody of a lane with a better rank does. Base says whether it runs the
-// subscription's base group, as who is drained does not.
+// RunBy reports whether the process self must run the lane's group. It must if members, the current
+// members of the group, contain no process of a lane with a higher priority. base reports whether
+// self runs the subscription's base group; a drained process does not.
 func (l *Lane) RunBy(self sdk.Caller, base bool, members []sdk.Caller) bool {
 	rank, ok := l.rank(self, base)
 	return ok && !slices.ContainsFunc(members, func(m sdk.Caller) bool {
@@ -50,19 +51,19 @@ func (l *Lane) RunBy(self sdk.Caller, base bool, members []sdk.Caller) bool {
 	})
 }
 
-// mayLeaveLane says whether a process that is not to run a lane's group any more may leave
-// it: when one of another lane, or colour, is there.
+// mayLeaveLane reports whether a process that no longer has to run a lane's group may leave it: the
+// group must have a member of another lane or colour.
 func mayLeaveLane(self sdk.Caller, members []sdk.Caller) bool {
 	return slices.ContainsFunc(members, func(m sdk.Caller) bool { return m.Lane != self.Lane || m.Color != self.Color })
 }
 
-// checkLane reports what is wrong with an entry about a lane.
+// checkLane returns an error if an entry for a lane is invalid.
 func (h *History) checkLane(e *Entry) error {
 	switch {
 	case e.Channel != "":
 		return errors.New("it is about a channel or a lane, not both")
 	case len(e.By) == 0:
-		return errors.New("nobody is said to run the lane's group")
+		return errors.New("no process reports that it runs the lane's group")
 	case len(h.Requires) == 0:
 		return fmt.Errorf("a history with lanes requires %q", withLanes)
 	}
@@ -74,7 +75,7 @@ func (h *History) checkLane(e *Entry) error {
 	return nil
 }
 
-// addLane notes that the group of an entry is there.
+// addLane adds the group of an entry to the groups that exist.
 func (h *History) addLane(e *Entry) {
 	if e.Lane == "" || e.Retired {
 		return
@@ -84,28 +85,29 @@ func (h *History) addLane(e *Entry) {
 	if i < 0 {
 		i, all = len(all), append(all, Lane{Name: e.By[0]})
 	}
-	all[i].By = e.By // the newest counts
+	all[i].By = e.By // the newest entry applies
 	h.lanes[e.Subscription] = all
 }
 
-// KnowsLanes reports whether only those read the history who know of lanes.
+// KnowsLanes reports whether the history requires that its readers support lanes.
 func (h *History) KnowsLanes() bool { return len(h.Requires) > 0 }
 
-// WithLanes returns the history, at the same epoch, for readers who know of lanes: others
-// keep to the one before. Publish it, and wait for all consumers to follow, before there is
-// an epoch that they could not judge messages of.
+// WithLanes returns the history with lanes as a required feature, at the same epoch. Processes that
+// do not support lanes reject it and keep the previous history. Publish it and wait until all
+// consumers follow it before you add an epoch with lanes: a process that does not support lanes
+// cannot find the owner of messages of such an epoch.
 func (h *History) WithLanes() (*History, error) {
 	next := h.revised()
 	next.Requires = []string{withLanes}
 	return next.checked(h, 1)
 }
 
-// SetLanes returns the history with one epoch more, from which on messages in lanes belong
-// to the groups that the entries say, and those of lanes that no entry names to whom they
-// would without lanes. From and To are not looked at. It returns h itself if that is so
-// already.
+// SetLanes returns the history with one more epoch. From this epoch on, the entries assign the
+// messages of their lanes to groups. Messages of all other lanes belong to the same groups as
+// messages without a lane. SetLanes ignores From and To of the entries. It returns h itself if
+// nothing changes.
 //
-// The groups must be there before it is published, as for [History.Open].
+// The groups must exist before the history is published, as for [History.Open].
 func (h *History) SetLanes(mark string, entries ...Entry) (*History, error) {
 	next, err := h.advanced(mark)
 	if err != nil {
@@ -132,19 +134,18 @@ func (h *History) SetLanes(mark string, entries ...Entry) (*History, error) {
 	return next.checked(h, changes)
 }
 
-// HasEntry reports whether messages of a lane belong now to the group that e says.
+// HasEntry reports whether new messages of e.Lane already belong to the group that e names.
 func (h *History) HasEntry(e Entry) bool {
 	return slices.ContainsFunc(h.Entries, func(o Entry) bool { return o.To == 0 && o.isFor(e) })
 }
 
-// isFor reports whether two entries give the same messages to the same group.
+// isFor reports whether two entries assign the same messages to the same group.
 func (e *Entry) isFor(o Entry) bool {
 	return e.Lane == o.Lane && e.Subscription == o.Subscription && slices.Equal(e.By, o.By)
 }
 
-// RetireLane returns the history, at the same epoch, without the group of a lane beside a
-// base group: its members leave. No messages may belong to it any more, and it must be
-// empty.
+// RetireLane returns the history without the lane's group for the given base group, at the same
+// epoch. Its members then leave it. No new messages may belong to the group, and it must be empty.
 func (h *History) RetireLane(group, lane string) (*History, error) {
 	next := h.revised()
 	n := 0
@@ -162,10 +163,11 @@ func (h *History) RetireLane(group, lane string) (*History, error) {
 	return next.checked(h, n)
 }
 
-// ForgetLanes returns the history, at the same epoch, without some entries of lanes whose
-// groups were retired: it would grow with each lane that ever was. All groups of their
-// subscriptions must have read on past the messages of these lanes: to who reads them again
-// they belong as if there had been no lane. It returns h itself if it has none of them.
+// ForgetLanes returns the history without the given entries, at the same epoch. It removes only
+// entries of lanes whose groups are retired. This limits the size of the history, which otherwise
+// grows with every lane. All groups of the subscriptions must have read past the messages of these
+// lanes: for a reader of these messages, the lane no longer exists. ForgetLanes returns h itself if
+// it contains none of the entries.
 func (h *History) ForgetLanes(gone ...Entry) (*History, error) {
 	next := h.revised()
 	next.Entries = slices.DeleteFunc(next.Entries, func(e Entry) bool {

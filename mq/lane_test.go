@@ -10,8 +10,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// inLanes returns a history in which lane f-1 has a group, and serves f-2 as well; and
-// what follows when both have ended, and when the group was retired.
+// inLanes returns a history in which the group of lane f-1 owns the messages of the lanes f-1 and
+// f-2. It also returns the next histories: both lanes have ended, and the group is retired.
 func inLanes(t *testing.T, h *History) (open, closed, retired *History) {
 	t.Helper()
 	allowed, err := h.WithLanes()
@@ -40,7 +40,7 @@ func TestMessagesInLanes(t *testing.T) {
 	lane, blue := Ownership{Lane: "f-1"}, Ownership{Color: sdk.Blue}
 	for _, c := range []struct {
 		name string
-		sent *History // what the producer knew
+		sent *History // history that the producer knew
 		text string
 		want Ownership
 	}{
@@ -101,18 +101,19 @@ func TestSetLanes(t *testing.T) {
 	}
 }
 
-// crew is who could run the group of f-1: the lane, its parent, blue and green.
+// crew is the state of all processes that can run the group of f-1: those of the lane, of its
+// parent, of blue and of green.
 type crew struct {
-	members [len(kinds)]bool             // who is in the group
-	looked  [len(kinds)][len(kinds)]bool // who was, when each of them last looked
+	members [len(kinds)]bool             // current members of the group
+	looked  [len(kinds)][len(kinds)]bool // members that each process saw at its last check
 }
 
 var kinds = [...]sdk.Caller{{Lane: "f-1"}, {Lane: "f-0"}, {Color: sdk.Blue}, {Color: sdk.Green}}
 
-// conditions says which of the crew are there; colours that are not are drained.
+// conditions contains the processes that exist. A colour that is not in it is drained.
 type conditions [len(kinds)]bool
 
-// right is who is to run the group in the end.
+// right returns the members that the group must have in the end.
 func (c conditions) right() (members [len(kinds)]bool) {
 	for i := range 2 {
 		if c[i] {
@@ -132,8 +133,8 @@ func list(members [len(kinds)]bool) (all []sdk.Caller) {
 	return all
 }
 
-// next returns what can follow when one of the crew looks who is there, or acts by what
-// it saw last.
+// next returns every state that can follow when one process reads the members or acts on its last
+// check.
 func (s crew) next(c conditions, hasty bool) (all []crew) {
 	l := Lane{Name: "f-1", By: []string{"f-1", "f-0"}}
 	for i, self := range kinds {
@@ -155,9 +156,9 @@ func (s crew) next(c conditions, hasty bool) (all []crew) {
 	return all
 }
 
-// Whoever of a lane, its parent and the colours comes, goes or is drained, in whatever
-// order the others notice and act: the group comes to be run by those who are to, and is
-// without a member only after one has vanished.
+// Processes of the lane, its parent and the colours start, stop or are drained, and the others
+// notice it and act in any order. In the end the right processes run the group. The group is
+// without a member only after a process has disappeared.
 func TestWhoRunsALane(t *testing.T) {
 	var all []conditions
 	for _, colors := range [][2]bool{{true, true}, {true, false}, {false, true}} {
@@ -165,18 +166,18 @@ func TestWhoRunsALane(t *testing.T) {
 			all = append(all, conditions{i&1 != 0, i&2 != 0, colors[0], colors[1]})
 		}
 	}
-	hastyOrphans := 0
+	hastyOrphans := false
 	for _, before := range all {
 		for _, after := range all {
 			if orphaned, wrong := exploreCrew(before, after, false); orphaned || wrong != nil {
 				t.Errorf("from %v to %v: without a member %t, in the end %v", before, after, orphaned, wrong)
 			}
-			if orphaned, _ := exploreCrew(before, after, true); orphaned {
-				hastyOrphans++
+			if !hastyOrphans {
+				hastyOrphans, _ = exploreCrew(before, after, true)
 			}
 		}
 	}
-	if hastyOrphans == 0 {
+	if !hastyOrphans {
 		t.Error("the model cannot fail: nobody waits for who comes after him, and the group always has a member")
 	}
 }
@@ -209,8 +210,8 @@ func exploreCrew(before, after conditions, hasty bool) (orphaned bool, wrong []s
 	return orphaned, wrong
 }
 
-// A process in a lane runs the lane's group and no other; without it the baseline does,
-// and nobody when the lane has ended.
+// A process in a lane runs only the lane's group. Without such a process the baseline runs it, and
+// after the end of the lane no process does.
 func TestRunnersOfALane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newPair(t)
@@ -257,7 +258,7 @@ func TestRunnersOfALane(t *testing.T) {
 		if groups := runner.Status().Groups; len(groups) != len(allColors) || (part{runner}).Work(client.Rules().Channel("a"))[0].Starts != 3 {
 			t.Errorf("%+v: want the lane forgotten, and its messages counted", groups)
 		}
-		if len(s.broker.orphaned) > 2 { // by the shutdown, and by the end
+		if len(s.broker.orphaned) > 2 { // one by the shutdown and one by the end
 			t.Errorf("%v had no member for a moment", s.broker.orphaned)
 		}
 		s.end(client, s.clients[sdk.Green], s.clients[sdk.Blue])

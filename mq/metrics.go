@@ -9,41 +9,43 @@ import (
 
 // Attributes of the metrics.
 const (
-	AttrGroup   = attribute.Key("bluegreen.mq.group")   // as the broker knows it
+	AttrGroup   = attribute.Key("bluegreen.mq.group")   // name of the group on the broker
 	AttrOutcome = attribute.Key("bluegreen.mq.outcome") // owned, skipped or failed
 )
 
-// RegisterMetrics registers observable instruments that read the runners at each
-// collection; the messages pay for none of them.
+// RegisterMetrics registers observable instruments. They read the runners at each collection and
+// add no cost to the handling of messages.
 //
-//	bluegreen.mq.messages    {message}  group, outcome; what failed is among what was owned
+//	bluegreen.mq.messages    {message}  group, outcome; owned includes failed
 //	bluegreen.mq.active      {message}  group      in a handler now
-//	bluegreen.mq.held        {message}  group      waiting for the history of handovers
-//	bluegreen.mq.backlog     {message}  group      not confirmed, foreign ones included; as the broker says
-//	bluegreen.mq.members     {member}   group      as the broker says
-//	bluegreen.mq.unattended  {group}    group      1: a backlog and no member, an alarm
-//	bluegreen.mq.epoch       {epoch}    group      of the history that the process follows; base group only
+//	bluegreen.mq.held        {message}  group      waiting for a newer migration history
+//	bluegreen.mq.backlog     {message}  group      unconfirmed, including other groups' messages
+//	bluegreen.mq.members     {member}   group      members of the group
+//	bluegreen.mq.unattended  {group}    group      1: backlog without a member; alert on it
+//	bluegreen.mq.unreadable  {group}    group      1: the broker does not return members or backlog
+//	bluegreen.mq.epoch       {epoch}    group      of the process's history; base group only
 //
-// Unregister the returned registration before the client is shut down.
+// The broker provides the values of backlog and members. Unregister the returned registration before
+// you shut down the client.
 func RegisterMetrics(meter metric.Meter, runners ...*Runner) (metric.Registration, error) {
 	m := &instruments{runners: runners}
 	if err := m.create(meter); err != nil {
 		return nil, err
 	}
-	return meter.RegisterCallback(m.observe, m.messages, m.active, m.held, m.backlog, m.members, m.unattended, m.epoch)
+	return meter.RegisterCallback(m.observe, m.messages, m.active, m.held, m.backlog, m.members, m.unattended, m.unreadable, m.epoch)
 }
 
 type instruments struct {
 	runners []*Runner
 
-	messages                            metric.Int64ObservableCounter
-	active, held                        metric.Int64ObservableUpDownCounter
-	backlog, members, unattended, epoch metric.Int64ObservableGauge
+	messages                                        metric.Int64ObservableCounter
+	active, held                                    metric.Int64ObservableUpDownCounter
+	backlog, members, unattended, unreadable, epoch metric.Int64ObservableGauge
 }
 
 func (m *instruments) create(meter metric.Meter) (err error) {
 	if m.messages, err = meter.Int64ObservableCounter("bluegreen.mq.messages", metric.WithUnit("{message}"),
-		metric.WithDescription("Messages that consumer groups have read, by what became of them.")); err != nil {
+		metric.WithDescription("Messages that consumer groups have read, by result.")); err != nil {
 		return err
 	}
 	for _, c := range []struct {
@@ -64,6 +66,7 @@ func (m *instruments) create(meter metric.Meter) (err error) {
 		{&m.backlog, "bluegreen.mq.backlog", "{message}", "Messages of a group that are not confirmed."},
 		{&m.members, "bluegreen.mq.members", "{member}", "Members of a group."},
 		{&m.unattended, "bluegreen.mq.unattended", "{group}", "Whether a group has messages and no member."},
+		{&m.unreadable, "bluegreen.mq.unreadable", "{group}", "Whether the broker refuses to tell members or backlog of a group."},
 		{&m.epoch, "bluegreen.mq.epoch", "{epoch}", "Epoch of the history of handovers that is followed."},
 	} {
 		if *c.into, err = meter.Int64ObservableGauge(c.name, metric.WithUnit(c.unit), metric.WithDescription(c.about)); err != nil {
@@ -92,6 +95,11 @@ func (m *instruments) group(o metric.Observer, g GroupStatus) {
 	group := metric.WithAttributes(name)
 	o.ObserveInt64(m.active, g.Stats.InFlight, group)
 	o.ObserveInt64(m.held, g.Stats.Held, group)
+	unreadable := int64(0)
+	if g.Unreadable != nil {
+		unreadable = 1
+	}
+	o.ObserveInt64(m.unreadable, unreadable, group)
 	if g.Members < 0 {
 		return
 	}

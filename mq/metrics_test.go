@@ -1,11 +1,12 @@
 package mq
 
 import (
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/metertest"
+	"github.com/bluegreen-go/bluegreen/internal/test/metertest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -40,6 +41,18 @@ func TestMetrics(t *testing.T) {
 			if v, ok := got[name]; !ok || v != want {
 				t.Errorf("%s: %d (%t), want %d", name, v, ok, want)
 			}
+		}
+		broker.mu.Lock()
+		broker.secret = errors.New("no right to read offsets")
+		broker.mu.Unlock()
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		if got, err = m.Collect(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		const blue = "{mq.group=stock__blue}"
+		if _, known := got["mq.unattended"+blue]; known || got["mq.unreadable"+blue] != 1 || !w.log.has("no right to read offsets") {
+			t.Errorf("without the right to read offsets: unattended known %t, unreadable %d; want it unknown, measured and logged", known, got["mq.unreadable"+blue])
 		}
 		m.Documented(t, "../docs/metrics.md", "Messages")
 		w.end(client)

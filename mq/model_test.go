@@ -4,16 +4,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The model: two producers, two queues, a base group and two others, the coloured
-// ones or those of blue and a lane, with a member each, one handover forth and one
-// change after it. Explored are all interleavings of what can happen to them. It asks
-// [Owner] itself.
+// The model has two producers, two queues, a base group and two more groups with one member each.
+// These are the coloured groups, or those of blue and of a lane. The operator makes one migration
+// and one change after it. The explorer visits all interleavings of their steps within a [scope].
+// It calls the real [Owner].
 //
-// In every state no message may have been handled by two groups; where nothing
-// can happen any more, none may be unhandled.
+// In every state, no message may have been handled by two groups. In every final state, all
+// messages must have been handled.
 
 const (
 	producers = 2
@@ -24,12 +25,23 @@ const (
 	lastEpoch = 2
 )
 
-// Where a message is.
+// The places of a message.
 const (
 	unsent uint8 = iota
 	scheduled
 	queued
+	never // outside the scope: it is not sent
 )
+
+// scope limits the events of one exploration.
+type scope struct{ messages, crashes, failures uint8 }
+
+// scopes returns the explorations of a run. The long run covers all steps together, with millions
+// of states. The short run covers the steps of two messages in one queue, and crashes and failed
+// handlers with one message.
+func scopes() []scope {
+	return soak.Pick([]scope{{messages: 2}, {messages: 1, crashes: 1, failures: 1}}, []scope{{messages: 2, crashes: 1, failures: 1}})
+}
 
 type message struct {
 	place, epoch, stored, color, queue, at uint8 // stored: the epoch published when the broker stored it
@@ -38,20 +50,20 @@ type message struct {
 type state struct {
 	published uint8
 	prepared  bool
-	joined    bool // somebody without the SDK is in base
+	joined    bool // a consumer without the SDK is a member of base
 	retired   bool
-	forgotten bool             // what the history said of the lane that has ended
-	away      bool             // the lane has no process of its own any more
+	forgotten bool             // the history has forgotten the lane that has ended
+	away      bool             // the lane no longer has its own process
 	producer  [producers]uint8 // newest epoch known
 	member    [groups]uint8
 	started   [groups]bool
 	msgs      [messages]message
 	length    [queues]uint8
-	read      [groups][queues]uint8 // next offset of the member; it may fall back to any earlier one in a crash
+	read      [groups][queues]uint8 // next offset of the member; a crash may set it back to any earlier one
 	start     [groups][queues]uint8
-	retry     [groups]uint8 // messages that come again, as bits
+	retry     [groups]uint8 // messages to be retried, as bits
 	stored    [groups][messages]uint8
-	handled   [messages]uint8 // by which groups, as bits
+	handled   [messages]uint8 // groups that handled the message, as bits
 	crashes   uint8
 	failures  uint8
 }
@@ -61,42 +73,44 @@ type explorer struct {
 	v         variant
 	sent      sent
 	histories [lastEpoch + 1]*History
-	forgotten *History // the last of them, without the lane
-	seen      map[state]bool
+	forgotten *History // the last history without the lane
+	seen      map[state]struct{}
 	todo      []state
-	found     map[string]bool // lost, two owners
+	found     map[string]bool // "lost" or "two owners"
 }
 
-// sent says what the messages are.
+// sent contains the colour and the queue of each message.
 type sent struct {
 	color [messages]sdk.Color
 	queue [messages]uint8
 }
 
 func explore(t *testing.T, v variant, what sent) *explorer {
-	x := &explorer{t: t, v: v, sent: what, histories: v.histories(t), forgotten: v.withoutLane(t), seen: map[state]bool{}, found: map[string]bool{}}
-	begin := state{crashes: 1, failures: 1}
-	begin.started[sdk.Neutral] = true
-	if v.oldBinary {
-		begin.joined = true
-	}
-	x.visit(begin)
-	for len(x.todo) > 0 && !x.convinced() {
-		s := x.todo[len(x.todo)-1]
-		x.todo = x.todo[:len(x.todo)-1]
-		if x.next(s) == 0 {
-			x.atEnd(s)
+	x := &explorer{t: t, v: v, sent: what, histories: v.histories(t), forgotten: v.withoutLane(t), seen: map[state]struct{}{}, found: map[string]bool{}}
+	for _, sc := range scopes() {
+		begin := state{crashes: sc.crashes, failures: sc.failures, joined: v.oldBinary}
+		begin.started[sdk.Neutral] = true
+		for i := int(sc.messages); i < messages; i++ {
+			begin.msgs[i].place = never
+		}
+		x.visit(begin)
+		for len(x.todo) > 0 && !x.convinced() {
+			s := x.todo[len(x.todo)-1]
+			x.todo = x.todo[:len(x.todo)-1]
+			if x.next(s) == 0 {
+				x.atEnd(s)
+			}
 		}
 	}
 	return x
 }
 
-// convinced reports whether a variant that is wrong has shown all that was expected.
+// convinced reports whether a wrong variant has shown all expected faults.
 func (x *explorer) convinced() bool {
 	return x.v.want != "" && x.v.want == x.result()
 }
 
-// result names what was found.
+// result returns the names of the faults that were found.
 func (x *explorer) result() string {
 	var got []string
 	for _, what := range []string{"lost", "two owners"} {
@@ -108,14 +122,14 @@ func (x *explorer) result() string {
 }
 
 func (x *explorer) visit(s state) int {
-	if x.seen[s] {
+	if _, ok := x.seen[s]; ok {
 		return 1
 	}
-	x.seen[s] = true
+	x.seen[s] = struct{}{}
 	for _, by := range s.handled {
 		if by&(by-1) != 0 {
 			x.found["two owners"] = true
-			return 1 // nothing more to learn here
+			return 1 // the following states show nothing new
 		}
 	}
 	x.todo = append(x.todo, s)
@@ -123,14 +137,14 @@ func (x *explorer) visit(s state) int {
 }
 
 func (x *explorer) atEnd(s state) {
-	for _, by := range s.handled {
-		if by == 0 {
+	for i, by := range s.handled {
+		if by == 0 && s.msgs[i].place != never {
 			x.found["lost"] = true
 		}
 	}
 }
 
-// next visits every state that can follow and returns how many there are.
+// next visits every state that can follow and returns their number.
 func (x *explorer) next(s state) (n int) {
 	n += x.control(s)
 	if x.v.byMember && !s.away {
@@ -185,7 +199,7 @@ func (x *explorer) control(s state) (n int) {
 	return n
 }
 
-// forget is the operator, after the end of a lane.
+// forget is the operator's step after the end of a lane.
 func (x *explorer) forget(s state) int {
 	if !x.v.lane || !s.retired || s.forgotten {
 		return 0
@@ -195,14 +209,14 @@ func (x *explorer) forget(s state) int {
 			if s.read[g] != s.length && !x.v.hasty {
 				return 0
 			}
-			s.start[g] = s.read[g] // as the broker says: what is committed
+			s.start[g] = s.read[g] // the committed offset, as the broker returns it
 		}
 	}
 	s.forgotten = true
 	return x.visit(s)
 }
 
-// empty reports whether nothing can come any more to the groups that are to end.
+// empty reports whether the groups that end can no longer get messages.
 func (s *state) empty(v variant) bool {
 	for _, known := range s.producer {
 		if known < lastEpoch {
@@ -222,7 +236,7 @@ func (s *state) empty(v variant) bool {
 	return true
 }
 
-// send is a producer, and the broker's scheduled delivery.
+// send is a step of a producer, or the broker's delivery of a scheduled message.
 func (x *explorer) send(s state, i int) (n int) {
 	m := s.msgs[i]
 	switch m.place {
@@ -248,7 +262,7 @@ func (x *explorer) store(s state, i int, m message) state {
 	return s
 }
 
-// consume is the member of one group.
+// consume is a step of the member of one group.
 func (x *explorer) consume(s state, g int) (n int) {
 	if s.member[g] < s.published {
 		s2 := s
@@ -280,8 +294,7 @@ func (x *explorer) consume(s state, g int) (n int) {
 	return n + x.crash(s, g)
 }
 
-// crash takes a member back to any offset that it may have committed, and to what
-// it knew long ago.
+// crash sets a member back to any offset that it may have committed, and to the oldest history.
 func (x *explorer) crash(s state, g int) (n int) {
 	if s.crashes == 0 {
 		return 0
@@ -298,7 +311,7 @@ func (x *explorer) crash(s state, g int) (n int) {
 	return n
 }
 
-// learn brings a member to the newest history.
+// learn updates a member to the newest history.
 func (s *state) learn(v variant, g int) {
 	s.member[g] = s.published
 	if v.noPrepare && v.has(g) && !s.started[g] {
@@ -306,11 +319,11 @@ func (s *state) learn(v variant, g int) {
 	}
 }
 
-// judge is what a member does with a message that it has read.
+// judge is the step in which a member decides about a message that it has read.
 func (x *explorer) judge(s state, g, i int, stored uint8) (n int) {
 	owner := x.owner(s, g, i, stored)
 	if owner.Ahead {
-		s.learn(x.v, g) // it holds the message until it has read the history again
+		s.learn(x.v, g) // the member holds the message until it has read the history again
 		owner = x.owner(s, g, i, stored)
 	}
 	if s.joined && g == int(sdk.Neutral) {

@@ -8,21 +8,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// KeyEpoch is the message property that holds the epoch a producer knew when it
-// sent the message. The decisions are under [tracing.Key].
+// KeyEpoch is the message property for the newest epoch that the producer knew when it sent the
+// message. The decisions are in the property [tracing.Key].
 const KeyEpoch = "bg_e"
 
-// Stamp is what a producer wrote on a message. The zero Stamp is that of a
-// producer without the SDK: its messages belong to base groups.
+// Stamp contains the properties that a producer adds to a message. The zero Stamp stands for a
+// producer without the SDK; its messages belong to the base groups.
 type Stamp struct {
-	Epoch int64  // newest epoch that the producer knew; 0: none
-	Mark  string // of that epoch
-	Text  string // the request's decisions, see [tracing.Parse]
+	Epoch int64  // newest epoch that the producer knew; 0 if none
+	Mark  string // mark of Epoch
+	Text  string // decisions of the request, see [tracing.Parse]
 }
 
-// ReadStamp reads the two properties of a message. An epoch that cannot be read
-// is as good as none: ok is false, and the message belongs to base, for every
-// reader alike.
+// ReadStamp parses the two properties of a message. If the epoch is invalid, ok is false and the
+// stamp has no epoch, so every reader assigns the message to the base group.
 func ReadStamp(epoch, text string) (s Stamp, ok bool) {
 	s.Text = text
 	if epoch == "" {
@@ -37,7 +36,8 @@ func ReadStamp(epoch, text string) (s Stamp, ok bool) {
 	return s, true
 }
 
-// Stamp returns the stamp of a message sent by who knows this history.
+// Stamp returns the stamp for a message that is sent with this history. text contains the decisions
+// of the request.
 func (h *History) Stamp(text string) Stamp {
 	s := Stamp{Epoch: h.Epoch, Text: text}
 	if h.Epoch > 0 {
@@ -46,7 +46,7 @@ func (h *History) Stamp(text string) Stamp {
 	return s
 }
 
-// Property returns the value for [KeyEpoch]; "" at epoch 0.
+// Property returns the value of [KeyEpoch], which is "" at epoch 0.
 func (s Stamp) Property() string {
 	if s.Epoch == 0 {
 		return ""
@@ -54,25 +54,25 @@ func (s Stamp) Property() string {
 	return strconv.FormatInt(s.Epoch, 10) + "." + s.Mark
 }
 
-// Ownership is the answer of [Owner].
+// Ownership is the result of [Owner].
 type Ownership struct {
-	Color sdk.Color // of the group that owns the message; [sdk.Neutral]: the base group, unless it is a lane's
-	Lane  string    // whose group owns the message; "": none's
+	Color sdk.Color // of the group that owns the message; [sdk.Neutral] for the base group and for a lane's group
+	Lane  string    // lane whose group owns the message; "" if no lane's group does
 
-	// Ahead says that the message was sent by a producer who knew a newer history
-	// than this one: who owns it is not known yet. Read the history again, and
-	// hold the message meanwhile. An epoch that a history read after the message
-	// was stored still does not have was never published: the stamp is forged, or
-	// the history was set back. Base is then the answer, and stays it,
-	// because the epoch's mark will be another one.
+	// Ahead means that the producer knew a newer history than this one, so the owner is not known
+	// yet. Hold the message and read the history again. If a history that was read after the broker
+	// stored the message still does not contain the epoch, the epoch was never published: the stamp
+	// is forged, or the history was reset. The base group then owns the message. This result is
+	// final, because a later epoch with the same number has another mark.
 	Ahead bool
 
-	// Foreign says that the stamp's epoch is of another timeline than this history:
-	// forged, or sent before the history was set back. The message belongs to base.
+	// Foreign means that the epoch of the stamp belongs to another timeline than this history: the
+	// stamp is forged, or the message was sent before the history was reset. The base group owns
+	// the message.
 	Foreign bool
 }
 
-// Owner says which group of the subscription owns a message. It allocates nothing.
+// Owner returns the group of the subscription that owns a message. It does not allocate.
 func Owner(h *History, sub Subscription, m Stamp) Ownership {
 	switch {
 	case m.Epoch <= 0:
@@ -93,7 +93,7 @@ func Owner(h *History, sub Subscription, m Stamp) Ownership {
 	return Ownership{}
 }
 
-// at returns the span of an epoch, or nil.
+// at returns the span that contains the epoch, or nil.
 func (h *History) at(w way, epoch int64) *span {
 	spans := h.spans[w]
 	for i := range spans {
@@ -104,11 +104,11 @@ func (h *History) at(w way, epoch int64) *span {
 	return nil
 }
 
-// Decision returns the decision of a text for a channel, [sdk.Neutral] if it has
-// none. Of a text that [tracing.Parse] takes it is the same as there. Of any other
-// text (one that was cut, or is of a later version) it is the first entry for the
-// channel, whatever stands around it: an owner must follow from the message in such
-// a way that a broker comes to the same one, and brokers can only look for a string.
+// Decision returns the colour that the text contains for a channel, or [sdk.Neutral] if it contains
+// none. For a text that [tracing.Parse] accepts, the result is the same as there. For any other
+// text, such as a truncated one or one of a later version, it is the first entry for the channel,
+// regardless of the rest of the text. Brokers must be able to find the same owner, and they can
+// only search for a string.
 func Decision(text, channel string) sdk.Color {
 	for rest := text; channel != ""; {
 		i := strings.Index(rest, channel)
@@ -129,8 +129,8 @@ func Decision(text, channel string) sdk.Color {
 	return sdk.Neutral
 }
 
-// GroupOf returns the name of a subscription's group for a colour;
-// [sdk.Neutral] is the base group itself.
+// GroupOf returns the name of the subscription's group for a colour. For [sdk.Neutral] this is the
+// base group itself.
 func GroupOf(base string, c sdk.Color) string {
 	if c == sdk.Neutral {
 		return base

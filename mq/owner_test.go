@@ -14,7 +14,7 @@ import (
 
 var subs = []Subscription{{"stock", "orders"}, {"stock", "refunds"}, {"mail", "orders"}}
 
-// grow draws the next history after h: some open entries end, some begin.
+// grow generates the next history after h: some open entries end and some entries begin.
 func grow(t *rapid.T, h *History) *History {
 	next := &History{APIVersion: h.APIVersion, Requires: []string{withLanes}, Epoch: h.Epoch + 1, Marks: slices.Clone(h.Marks), Entries: slices.Clone(h.Entries)}
 	next.Marks = append(next.Marks, fmt.Sprintf("%08x", next.Epoch*7+int64(rapid.IntRange(0, 6).Draw(t, "mark"))))
@@ -36,8 +36,7 @@ func grow(t *rapid.T, h *History) *History {
 	return next
 }
 
-// growLanes draws what becomes of the lanes f-1 and f-2, of which the second may be
-// served by the first.
+// growLanes generates changes for the lanes f-1 and f-2. The group of f-1 may also serve f-2.
 func growLanes(t *rapid.T, next *History) {
 	for _, lane := range []string{"f-1", "f-2"} {
 		open := slices.IndexFunc(next.Entries, func(e Entry) bool { return e.Lane == lane && e.To == 0 })
@@ -64,8 +63,8 @@ func chain(t *rapid.T) []*History {
 	return list
 }
 
-// Who owns a message never changes: every history that knows its epoch says the
-// same, and every one that does not says so.
+// The owner of a message never changes: all histories that know its epoch return the same owner,
+// and all others return Ahead.
 func TestOwnerNeverChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		list := chain(t)
@@ -93,7 +92,8 @@ func TestOwnerNeverChanges(t *testing.T) {
 	})
 }
 
-// A stamp of another timeline is nobody's but base's, and says so.
+// A message with a stamp of another timeline belongs to the base group, and the result is marked as
+// foreign.
 func TestOwnerOfForeignStamps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		list := chain(t)
@@ -108,7 +108,7 @@ func TestOwnerOfForeignStamps(t *testing.T) {
 	})
 }
 
-// A history follows the ones before it, and no other history does.
+// A history follows all of its predecessors and no other history.
 func TestFollows(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		list := chain(t)
@@ -133,7 +133,7 @@ func TestFollows(t *testing.T) {
 		}
 		forged := rewrite(t, last)
 		if err := forged.index(); err != nil {
-			return // not even a history
+			return // not a valid history
 		}
 		next := grow(t, forged)
 		if err := next.Follows(last); !errors.Is(err, ErrRewritten) {
@@ -142,7 +142,7 @@ func TestFollows(t *testing.T) {
 	})
 }
 
-// rewrite draws a history that says something else of an epoch that is past.
+// rewrite generates a history that changes a published epoch.
 func rewrite(t *rapid.T, h *History) *History {
 	f := &History{APIVersion: h.APIVersion, Epoch: h.Epoch, Marks: slices.Clone(h.Marks), Entries: slices.Clone(h.Entries)}
 	kind := rapid.IntRange(0, 5).Draw(t, "rewrite")
@@ -194,7 +194,7 @@ func TestParseHistoryNamesWhatIsWrong(t *testing.T) {
 		{head + "entries:\n" + entry(1, 0, "") + entry(2, 0, ""), "overlaps"},
 		{head + "requires: [lanes]\nentries:\n" + entry(1, 0, "") + lane("by: [f-1]") + lane("by: [f-1]"), "entries[2]: stock@orders in lane f-1: from 1 overlaps"},
 		{head + "requires: [lanes]\nentries:\n" + lane("channel: a, by: [f-1]"), "a channel or a lane"},
-		{head + "requires: [lanes]\nentries:\n" + lane("by: []"), "nobody"},
+		{head + "requires: [lanes]\nentries:\n" + lane("by: []"), "no process reports"},
 		{head + "requires: [lanes]\nentries:\n" + lane("by: [Blue]"), "bad lane name"},
 		{head + "entries:\n" + lane("by: [f-1]"), `requires "lanes"`},
 		{head + "entries:\n" + entry(1, 0, "") + "- {service: stock, group: stock, topic: refunds, channel: b, from: 2}\n", "channels a and b"},

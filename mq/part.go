@@ -6,7 +6,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// part is a runner as the client sees it.
+// part adapts a runner to the client's interfaces.
 type part struct{ *Runner }
 
 var (
@@ -18,12 +18,12 @@ var (
 // Behind implements [sdk.Part].
 func (p part) Behind(ch *sdk.Channel) []string { return p.behind(ch) }
 
-// Work implements [sdk.Worker]. A group that is still joined, or about to be, is
-// not drained: only a member that has left has confirmed or given back all that it
-// had taken.
+// Work implements [sdk.Worker]. The groups are not drained while the process is a member of one of
+// them or is about to join one: only a member that has left has confirmed or returned all messages
+// that it had fetched.
 func (p part) Work(ch *sdk.Channel) []sdk.Work {
 	w := sdk.Work{Name: p.group, Drained: true}
-	if now := p.client.Rules().Channel(ch.Name); now != nil { // before what follows from it
+	if now := p.client.Rules().Channel(ch.Name); now != nil { // read the revision before the state that depends on it
 		w.Revision = now.Revision
 	}
 	p.mu.Lock()
@@ -53,11 +53,11 @@ func (p part) Messages() sdk.Messages {
 	return sdk.Messages{Consumers: []sdk.Consumer{{Group: p.group, Topics: slices.Sorted(slices.Values(p.topics))}}}
 }
 
-// followed is a follower as the client sees it: also a process that only sends
-// stamps what it sends with the history that it knows.
+// followed adapts a follower to the client's interfaces. A process that only sends messages has one
+// too, because it stamps them with the epoch that it knows.
 type followed struct{ *Follower }
 
-// Behind implements [sdk.Part]. Who consumes says what is missing, see [part].
+// Behind implements [sdk.Part]. It returns nil: consumers report a missing history, see [part].
 func (followed) Behind(*sdk.Channel) []string { return nil }
 
 // Messages implements [sdk.Messenger].

@@ -9,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// What a runner says of its work for the certificate.
+// A runner reports its work for the certificate.
 func TestWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newPair(t)
@@ -44,7 +44,7 @@ type stuck struct{ running int64 }
 func (s *stuck) Leave(context.Context) error { return errors.New("a handler still runs") }
 func (s *stuck) Stats() MemberStats          { return MemberStats{Owned: 1, InFlight: s.running} }
 
-// A handler that outlives its membership is still work of this process.
+// A handler that still runs after its membership has ended counts as work of this process.
 func TestWorkOutlivesItsMembership(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newPair(t)

@@ -14,20 +14,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Times of a [Runner].
+// Intervals and timeouts of a [Runner].
 const (
-	joinPause = time.Second            // after the first join that failed; doubled with each further one
-	joinCeil  = 30 * time.Second       // the longest of these
-	joinLimit = time.Minute            // for one join
-	askPause  = 300 * time.Millisecond // between two questions who runs a group
-	askLimit  = 5 * time.Second        // for one of them
+	joinPause = time.Second            // after the first failed join; doubled after each further failure
+	joinCeil  = 30 * time.Second       // maximum of joinPause
+	joinLimit = time.Minute            // timeout of one join
+	askPause  = 300 * time.Millisecond // between two checks of the members of a group
+	askLimit  = 5 * time.Second        // timeout of one such check
 )
 
-// Runner keeps a process in those of a subscriber's groups that it is to run, by the
-// traffic rules and the history of handovers: see [GroupsToRun], and [Lane.RunBy]. It
-// joins a group at once, tries again for as long as that fails, and leaves one
-// when a process of another colour runs it, see [MayLeave]: for this it asks the
-// broker who is a member. Its methods may be called concurrently.
+// Runner keeps a process in the groups of a subscriber that the process must run by the traffic
+// rules and the migration history, see [GroupsToRun] and [Lane.RunBy]. It joins a group at once and
+// retries until the join succeeds. It leaves a group when a process of another colour runs it, see
+// [MayLeave]; to find out, it asks the broker for the members of the group. Its methods may be
+// called concurrently.
 type Runner struct {
 	client   *sdk.Client
 	follower *Follower
@@ -39,43 +39,46 @@ type Runner struct {
 
 	ctx     context.Context // ends when the runner stops
 	cancel  context.CancelFunc
-	leaving context.Context // ends when a stop has no more time
+	leaving context.Context // ends when the time for a shutdown is over
 	hurry   context.CancelFunc
 	unsub   []func()
 	watcher sync.WaitGroup
 
 	mu      sync.Mutex
-	places  []*place      // base, blue, green, and the lanes'
+	places  []*place      // base, blue, green and the groups of lanes
 	changed chan struct{} // closed at each change of a place
-	gone    MemberStats   // of lanes that have ended
-	late    []Member      // of those, see place
+	gone    MemberStats   // of groups of lanes that have ended
+	late    []Member      // members of these groups whose handlers still ran, see place
 }
 
-// place is one of the groups.
+// place is the state of one group.
 type place struct {
 	color sdk.Color
-	lane  string // whose group it is; "": none's
+	lane  string // lane of the group; "" for the base and the coloured groups
 	name  string
 	wake  chan struct{}
-	ended chan struct{} // closed when nobody keeps the place any more
+	ended chan struct{} // closed when the goroutine that joins and leaves the group has ended
 
 	// Guarded by the runner's mu.
 	member Member      // nil: not joined
-	moving bool        // it is being joined or left
+	moving bool        // a join or a leave is in progress
 	past   MemberStats // of earlier memberships
-	late   []Member    // those of them that were left while handlers ran
-	err    error       // why the last join failed, or why it is not left
+	late   []Member    // members that left while their handlers still ran
+	err    error       // why the last join failed, or why the process cannot leave
 	seen   seen
 
-	members atomic.Pointer[[]sdk.Caller] // of a lane's group, where it matters who they are; nil: not known yet
+	// members contains the members of a lane's group, if the decision to run it depends on them.
+	// nil: not known yet.
+	members atomic.Pointer[[]sdk.Caller]
 }
 
-// allColors are those of the three groups.
+// allColors are the colours of the three groups.
 var allColors = [...]sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green}
 
-// Run joins the groups of a subscriber to some topics, which has the given base
-// group. It returns at once; [Runner.Ready] waits. The runner stops in the client's
-// shutdown (sdk.StopMessages): it leaves all groups then, whoever else runs them.
+// Run starts a [Runner] that joins the groups of a subscriber. group is the base group and topics
+// are its topics. Run returns at once; [Runner.Ready] waits until the groups are joined. The runner
+// stops when the client shuts down (sdk.StopMessages). It then leaves all groups, even if no other
+// process runs them.
 func Run(client *sdk.Client, follower *Follower, group string, topics []string, driver Driver, opts ...RunnerOption) *Runner {
 	r := &Runner{
 		client: client, follower: follower, driver: driver, group: group, topics: topics, cfg: newRunnerConfig(opts),
@@ -94,7 +97,8 @@ func Run(client *sdk.Client, follower *Follower, group string, topics []string, 
 	return r
 }
 
-// add has a group kept; r.mu is held, or nobody else knows the runner yet.
+// add starts to join and leave a group as needed. The caller holds r.mu or has not published the
+// runner yet.
 func (r *Runner) add(p *place) {
 	p.wake, p.ended = make(chan struct{}, 1), make(chan struct{})
 	r.places = append(r.places, p)
@@ -109,19 +113,19 @@ func (r *Runner) poke() {
 	r.client.Recheck()
 }
 
-// all returns the groups as they are now.
+// all returns a copy of the current places.
 func (r *Runner) all() []*place {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.places)
 }
 
-// self is this process as a member.
+// self returns the identity of this process as a member of a group.
 func (r *Runner) self() sdk.Caller {
 	return r.client.Identity().Caller()
 }
 
-// wanted is which of the three groups the process is to run now, for any of its topics.
+// wanted returns which of the three groups the process must run now for at least one of its topics.
 func (r *Runner) wanted() (g Groups) {
 	rules, history := r.client.Rules(), r.follower.History()
 	for _, topic := range r.topics {
@@ -130,7 +134,7 @@ func (r *Runner) wanted() (g Groups) {
 	return g
 }
 
-// wants reports whether the process is to run a group now.
+// wants reports whether the process must run the group now.
 func (r *Runner) wants(p *place) bool {
 	if p.lane != "" {
 		return r.wantsLane(p)
@@ -144,7 +148,7 @@ func (r *Runner) member(p *place) Member {
 	return p.member
 }
 
-// update changes a place, and tells those who wait for it.
+// update changes a place and wakes the goroutines that wait for a change.
 func (r *Runner) update(change func()) {
 	r.mu.Lock()
 	change()
@@ -154,11 +158,11 @@ func (r *Runner) update(change func()) {
 	r.client.Recheck()
 }
 
-// keep joins and leaves one group, until the runner stops.
+// keep joins and leaves one group until the runner stops.
 func (r *Runner) keep(p *place) {
 	defer close(p.ended)
 	for failures := 0; r.ctx.Err() == nil; {
-		wait, known := r.askLane(p) // 0: until something changes
+		wait, known := r.askLane(p) // wait is 0 if only a change requires the next check
 		if !known {
 			pause.Until(r.ctx, p.wake, wait)
 			continue
@@ -194,15 +198,15 @@ func (r *Runner) keep(p *place) {
 	}
 }
 
-// settled forgets why a place was not as wanted.
+// settled clears the error of a place that is in the wanted state.
 func (r *Runner) settled(p *place) {
-	if p.err != nil || p.moving { // written by this goroutine alone
+	if p.err != nil || p.moving { // only this goroutine writes them
 		r.update(func() { p.err, p.moving = nil, false })
 	}
 }
 
-// claim begins to join a group, or to leave it, if it is still to be run, or not.
-// Whoever reads the rules after that sees that it is under way.
+// claim marks the start of a join or a leave and returns true, unless the rules no longer require
+// it. A reader of newer rules then sees that the change is in progress.
 func (r *Runner) claim(p *place, join bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -215,7 +219,7 @@ func (r *Runner) join(p *place) error {
 	defer cancel()
 	member, err := r.driver.Join(ctx, p.name, r.judge(p))
 	if err != nil {
-		if r.ctx.Err() == nil && (p.err == nil || p.err.Error() != err.Error()) { // p.err is written by this goroutine alone
+		if r.ctx.Err() == nil && (p.err == nil || p.err.Error() != err.Error()) { // only this goroutine writes p.err
 			r.log.Error("bluegreen: cannot join a consumer group; trying again", "group", p.name, "error", err)
 		}
 		r.update(func() { p.err, p.moving = err, false })
@@ -226,7 +230,7 @@ func (r *Runner) join(p *place) error {
 	return nil
 }
 
-// judge says for a group whether it owns a message.
+// judge returns the [Judge] of a group.
 func (r *Runner) judge(p *place) Judge {
 	return func(ctx context.Context, topic string, s Stamp) (bool, error) {
 		o, err := r.follower.Owner(ctx, Subscription{r.group, topic}, s)
@@ -234,28 +238,29 @@ func (r *Runner) judge(p *place) Judge {
 	}
 }
 
-// mayLeave asks who else runs the group. One that is retired is run by nobody.
+// mayLeave reports whether another process runs the group, according to the broker. A group that
+// does not exist any more can always be left.
 func (r *Runner) mayLeave(p *place) bool {
 	if !r.exists(p) {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, askLimit)
 	defer cancel()
-	members, _, err := r.driver.Members(ctx, p.name) // nobody knows what strangers do
+	members, _, err := r.driver.Members(ctx, p.name) // strangers do not count, because their behaviour is not known
 	if err == nil && r.hasHeir(p, members) {
 		return true
 	}
 	if err == nil {
 		err = errors.New("no process of another colour is a member")
 	}
-	if p.err == nil || p.err.Error() != err.Error() { // written by this goroutine alone
-		r.log.Info("bluegreen: stays in a consumer group until somebody else runs it", "group", p.name, "reason", err)
+	if p.err == nil || p.err.Error() != err.Error() { // only this goroutine writes it
+		r.log.Info("bluegreen: stays in a consumer group until another process has joined it", "group", p.name, "reason", err)
 		r.update(func() { p.err = err })
 	}
 	return false
 }
 
-// hasHeir reports whether a group that is not to be run here has others who run it.
+// hasHeir reports whether the group has members that replace this process.
 func (r *Runner) hasHeir(p *place, members []sdk.Caller) bool {
 	if p.lane != "" {
 		return mayLeaveLane(r.self(), members)
@@ -270,11 +275,11 @@ func (r *Runner) hasHeir(p *place, members []sdk.Caller) bool {
 func (r *Runner) leave(p *place, member Member) {
 	ctx, cancel := context.WithTimeout(r.leaving, r.cfg.leaveLimit)
 	defer cancel()
-	_ = r.leaveWithin(ctx, p, member) // it is logged
+	_ = r.leaveWithin(ctx, p, member) // leaveWithin logs the error
 }
 
-// leaveWithin ends a membership; what the member could not finish by the end of
-// ctx is delivered again.
+// leaveWithin ends a membership. Messages that the member has not handled when ctx ends are
+// delivered again.
 func (r *Runner) leaveWithin(ctx context.Context, p *place, member Member) error {
 	err := member.Leave(ctx)
 	if err != nil {
@@ -301,9 +306,9 @@ func (r *Runner) stop(ctx context.Context) error {
 	}
 	r.cancel()
 	defer r.hurry()
-	defer context.AfterFunc(ctx, r.hurry)() // a leave that has begun has no longer than this one
+	defer context.AfterFunc(ctx, r.hurry)() // a leave that is already in progress gets the same deadline
 	var wg sync.WaitGroup
-	places := r.all() // to which none is added any more
+	places := r.all() // r.ctx has ended, so no place is added any more
 	errs := make([]error, len(places))
 	for i, p := range places {
 		wg.Go(func() { errs[i] = r.end(ctx, p) })
@@ -313,7 +318,7 @@ func (r *Runner) stop(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// end leaves a group for good, once what goes on there is over.
+// end leaves a group for the last time, after a join or a leave that is in progress.
 func (r *Runner) end(ctx context.Context, p *place) error {
 	select {
 	case <-p.ended:
@@ -326,7 +331,7 @@ func (r *Runner) end(ctx context.Context, p *place) error {
 	return nil
 }
 
-// behind is for sdk.Part.
+// behind implements Behind of [sdk.Part].
 func (r *Runner) behind(ch *sdk.Channel) (blind []string) {
 	if !ch.Has(r.self().Service) {
 		return nil
@@ -345,9 +350,9 @@ func (r *Runner) behind(ch *sdk.Channel) (blind []string) {
 	return blind
 }
 
-// Ready waits for the rules and the history, and then until the process is in all
-// groups that it is to run, and in no other. It returns what is missing, joined
-// with the cause, if ctx ends before.
+// Ready blocks until the process knows the rules and the history, and is a member of exactly the
+// groups that it must run. If ctx ends first, it returns an error that names the missing groups and
+// the cause.
 func (r *Runner) Ready(ctx context.Context) error {
 	if err := r.follower.Loaded(ctx); err != nil {
 		return fmt.Errorf("bluegreen: consumer groups of %s: the history of handovers: %w", r.group, err)
@@ -356,14 +361,14 @@ func (r *Runner) Ready(ctx context.Context) error {
 		r.mu.Lock()
 		changed := r.changed
 		r.mu.Unlock()
-		read := r.client.Rules().Origin() != sdk.NotLoaded // before what follows from them
+		read := r.client.Rules().Origin() != sdk.NotLoaded // read the origin before the status that depends on the rules
 		status := r.Status()
 		if read && status.settled() {
 			return nil
 		}
 		select {
 		case <-changed:
-		case <-time.After(askPause): // what is wanted may have changed
+		case <-time.After(askPause): // the wanted groups may have changed
 		case <-ctx.Done():
 			err := status.missing()
 			if !read {

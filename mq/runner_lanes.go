@@ -8,11 +8,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// lanePause is between two looks whether a lane has a process of its own again, or none
-// any more, where [WithWatchInterval] does not say less.
+// lanePause is the maximum interval between two checks whether a lane has its own process. A
+// shorter interval of [WithWatchInterval] takes precedence.
 const lanePause = 5 * time.Second
 
-// addLanes has the groups of lanes kept that the history has. It must not block.
+// addLanes adds the groups of all lanes that the history contains. It must not block.
 func (r *Runner) addLanes() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -23,13 +23,14 @@ func (r *Runner) addLanes() {
 	for _, topic := range r.topics {
 		for _, l := range history.Lanes(Subscription{r.group, topic}) {
 			if !slices.ContainsFunc(r.places, func(p *place) bool { return p.lane == l.Name }) {
-				r.add(&place{lane: l.Name, name: GroupOfLane(r.group, l.Name), moving: true}) // until it is known who runs it
+				// Moving until it is known which process runs the group.
+				r.add(&place{lane: l.Name, name: GroupOfLane(r.group, l.Name), moving: true})
 			}
 		}
 	}
 }
 
-// laneOf returns the lane of a group by the history; false: it has ended.
+// laneOf returns the lane of a group from the history, or false if the lane has ended.
 func (r *Runner) laneOf(p *place) (Lane, bool) {
 	history := r.follower.History()
 	for _, topic := range r.topics {
@@ -41,8 +42,7 @@ func (r *Runner) laneOf(p *place) (Lane, bool) {
 	return Lane{}, false
 }
 
-// wantsLane reports whether the process is to run a lane's group, by who was in it at the
-// last look.
+// wantsLane reports whether the process must run a lane's group, by the members of the last check.
 func (r *Runner) wantsLane(p *place) bool {
 	l, there := r.laneOf(p)
 	if !there {
@@ -52,13 +52,14 @@ func (r *Runner) wantsLane(p *place) bool {
 	members := p.members.Load()
 	if members == nil {
 		rank, _ := l.rank(self, base)
-		return rank == 0 // others first look who is there
+		return rank == 0 // processes with a lower priority must read the members first
 	}
 	return l.RunBy(self, base, *members)
 }
 
-// askLane asks who is in a lane's group, where others than this process come first. It
-// returns when to ask again, 0 if not by time; and whether enough is known to go on.
+// askLane reads the members of a lane's group if other processes have priority over this one. again
+// is the time until the next check; 0 means that no periodic check is needed. known is false if the
+// members could not be read.
 func (r *Runner) askLane(p *place) (again time.Duration, known bool) {
 	if p.lane == "" {
 		return 0, true
@@ -73,8 +74,8 @@ func (r *Runner) askLane(p *place) (again time.Duration, known bool) {
 	defer cancel()
 	members, _, err := r.driver.Members(ctx, p.name)
 	if err != nil {
-		if r.ctx.Err() == nil && (p.err == nil || p.err.Error() != err.Error()) { // p.err is written by this goroutine alone
-			r.log.Warn("bluegreen: not known who handles a lane's messages; asking again", "group", p.name, "error", err)
+		if r.ctx.Err() == nil && (p.err == nil || p.err.Error() != err.Error()) { // only this goroutine writes p.err
+			r.log.Warn("bluegreen: the members of a lane's consumer group are unknown; retrying", "group", p.name, "error", err)
 			r.update(func() { p.err = err })
 		}
 		return again, false
@@ -83,7 +84,7 @@ func (r *Runner) askLane(p *place) (again time.Duration, known bool) {
 	return again, true
 }
 
-// forget ends the place of a lane that is no more, and has been left.
+// forget removes the place of a lane that has ended. It reports whether it did.
 func (r *Runner) forget(p *place) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -12,18 +12,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// groupsOnBroker is who is a member of what. It notes when a group that had a
-// member has none.
+// groupsOnBroker contains the members of each group. It records when a group loses its last member.
 type groupsOnBroker struct {
 	mu       sync.Mutex
 	members  map[string][]sdk.Caller
 	backlog  int64
 	orphaned []string
 	fail     error
-	slow     time.Duration // of a join
+	secret   error         // error of Backlog
+	slow     time.Duration // duration of a join
 
 	slowLeave time.Duration
-	moves     int // joins and leaves
+	moves     int // number of joins and leaves
 }
 
 // consumer is the driver of one process.
@@ -64,7 +64,7 @@ func (c *consumer) Members(_ context.Context, group string) ([]sdk.Caller, int, 
 func (c *consumer) Backlog(context.Context, string) (int64, error) {
 	c.broker.mu.Lock()
 	defer c.broker.mu.Unlock()
-	return c.broker.backlog, nil
+	return c.broker.backlog, c.broker.secret
 }
 
 type membership struct {
@@ -103,7 +103,7 @@ func (b *groupsOnBroker) runs(color sdk.Color) (g Groups) {
 	return g
 }
 
-// subscribers are a blue and a green process of one subscriber.
+// subscribers contains a blue and a green process of one subscriber.
 type subscribers struct {
 	*subscriberWorld
 	broker  *groupsOnBroker
@@ -127,7 +127,7 @@ func newPair(t *testing.T) *subscribers {
 	return s
 }
 
-// want waits until both colours are in exactly the groups.
+// want waits until both colours are members of exactly the given groups.
 func (s *subscribers) want(what string, blue, green Groups) {
 	s.t.Helper()
 	for _, c := range sdk.Colors {
@@ -143,7 +143,7 @@ func (s *subscribers) want(what string, blue, green Groups) {
 	}
 }
 
-// stays checks that nobody joins or leaves any more.
+// stays checks that no process joins or leaves a group any more.
 func (s *subscribers) stays(what string) {
 	s.t.Helper()
 	moves := func() int {
@@ -171,7 +171,7 @@ func (s *subscribers) move(revision int64, blue, green sdk.Stage) {
 	synctest.Wait()
 }
 
-// Through a whole release every group always has a member.
+// During a whole release, every group always has a member.
 func TestRunnersHandOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newPair(t)
@@ -204,7 +204,7 @@ func TestRunnersHandOver(t *testing.T) {
 	})
 }
 
-// Coloured groups that are retired are left, though nobody takes them over.
+// Processes leave retired coloured groups although no other process runs them.
 func TestRunnersRetire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, closed := opened(t)
@@ -228,7 +228,7 @@ func TestRunnersRetire(t *testing.T) {
 	})
 }
 
-// A colour that nobody takes over from stays, and says so.
+// A colour without a successor stays in its groups and reports it.
 func TestRunnerStaysAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newPair(t)
@@ -248,8 +248,8 @@ func TestRunnerStaysAlone(t *testing.T) {
 	})
 }
 
-// A process is not ready while it joins a group that it is not to run any more, or
-// leaves one that it is to run again.
+// A process is not ready while it joins a group that it no longer has to run, or leaves a group
+// that it has to run again.
 func TestRunnerChangesItsMind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newPair(t)
@@ -286,7 +286,7 @@ func TestRunnerChangesItsMind(t *testing.T) {
 	})
 }
 
-// A join that fails is tried again, and told once.
+// A failed join is retried and logged once.
 func TestRunnerJoinsLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newSubscribers(t)
@@ -295,7 +295,7 @@ func TestRunnerJoinsLater(t *testing.T) {
 		r := Run(client, Follow(client), sub.Group, []string{sub.Topic}, &consumer{broker: broker})
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
-		if err := r.Ready(ctx); !errors.Is(err, ErrNoGroup) { // it names the cause
+		if err := r.Ready(ctx); !errors.Is(err, ErrNoGroup) { // the error contains the cause
 			t.Errorf("got %v, want %v", err, ErrNoGroup)
 		}
 		if s := r.Status().Groups[0]; s.Joined || !errors.Is(s.Err, ErrNoGroup) {
@@ -314,7 +314,7 @@ func TestRunnerJoinsLater(t *testing.T) {
 	})
 }
 
-// Messages in a group without a member are an alarm.
+// The runner reports a group that has messages but no member.
 func TestRunnerSeesUnattendedGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		open, _ := opened(t)
@@ -337,7 +337,7 @@ func TestRunnerSeesUnattendedGroups(t *testing.T) {
 	})
 }
 
-// Each group owns what Owner says.
+// Each group judges messages by the result of Owner.
 func TestRunnerJudges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		open, _ := opened(t)
@@ -355,7 +355,7 @@ func TestRunnerJudges(t *testing.T) {
 			want  string
 		}{
 			{sub.Topic, open.Stamp("a:b:17"), "stock__blue"},
-			{sub.Topic, open.Stamp("a:g:17"), ""}, // that of green
+			{sub.Topic, open.Stamp("a:g:17"), ""}, // belongs to green's group
 			{sub.Topic, Stamp{}, "stock"},
 			{"elsewhere", open.Stamp("a:b:17"), "stock"},
 		} {
@@ -369,7 +369,7 @@ func TestRunnerJudges(t *testing.T) {
 	})
 }
 
-// A history that cannot be followed is no state to release in.
+// A process that cannot follow the history is not ready for a release.
 func TestRunnerReportsABrokenHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newSubscribers(t, active("a", sdk.Full, sdk.Full, "stock"))
@@ -392,7 +392,7 @@ func TestRunnerReportsABrokenHistory(t *testing.T) {
 	})
 }
 
-// hanging is a driver whose base group is not left before ctx ends.
+// hanging is a driver whose member of the base group does not leave before ctx ends.
 type hanging struct{ *consumer }
 
 type hangingMember struct{ Member }
@@ -411,13 +411,13 @@ func (m hangingMember) Leave(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// A shutdown does not wait for a leave that began before it, and leaves the rest.
+// A shutdown does not wait for a leave that started before it, and it leaves the other groups.
 func TestShutdownDuringALeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		open, _ := opened(t)
 		w := newSubscribers(t, idle("a", "stock"))
 		w.publish(open)
-		broker := &groupsOnBroker{members: map[string][]sdk.Caller{"stock": {{Color: sdk.Green}}}} // green is there
+		broker := &groupsOnBroker{members: map[string][]sdk.Caller{"stock": {{Color: sdk.Green}}}} // so blue may leave
 		client := w.client(sdk.Blue)
 		r := Run(client, Follow(client), sub.Group, []string{sub.Topic}, hanging{&consumer{broker: broker, color: sdk.Blue}}, WithLeaveLimit(time.Hour))
 		if err := r.Ready(t.Context()); err != nil {
@@ -425,7 +425,7 @@ func TestShutdownDuringALeave(t *testing.T) {
 		}
 		s := &subscribers{subscriberWorld: w}
 		s.move(100, sdk.Out, sdk.Full)
-		time.Sleep(time.Second) // base is being left
+		time.Sleep(time.Second) // the leave of base is in progress
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		begin := time.Now()

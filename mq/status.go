@@ -11,43 +11,47 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Status is what is known of the groups of a [Runner].
+// Status is the state of the groups of a [Runner].
 type Status struct {
 	Group   string // the base group
-	Epoch   int64  // of the history that the process follows
-	Problem error  // why a newer one is not followed; nil: there is none
+	Epoch   int64  // epoch of the history that the process follows
+	Problem error  // why a newer history was rejected; nil if none was
 	Groups  []GroupStatus
 }
 
-// GroupStatus is what is known of one group.
+// GroupStatus is the state of one group.
 type GroupStatus struct {
 	Name   string
-	Color  sdk.Color // [sdk.Neutral]: base, or a lane's
-	Lane   string    // whose group it is; "": none's
-	Wanted bool      // the process is to run it
+	Color  sdk.Color // [sdk.Neutral] for the base group and for groups of lanes
+	Lane   string    // lane of the group; "" for the base and the coloured groups
+	Wanted bool      // the process must run the group
 	Joined bool
-	Err    error // why it could not be joined or left at the last try
+	Err    error // error of the last attempt to join or leave
 	Stats  MemberStats
 
-	// As the broker says, every half minute or so, of groups that exist. Members is
-	// -1 where it has not said yet.
-	Members    int   // strangers included
-	Strangers  int   // members that this SDK does not run
-	Backlog    int64 // messages that are not confirmed yet, foreign ones included
-	Unattended bool  // there is a backlog, and no member: an alarm
+	// The following fields come from the broker. They are updated about every 30 s for groups that
+	// exist. Members is -1 until the broker has answered.
+	Members    int   // including strangers
+	Strangers  int   // members that do not use this SDK
+	Backlog    int64 // unconfirmed messages, including messages that the group does not own
+	Unattended bool  // the group has a backlog and no member; alert on it
+	// Unreadable is why the broker does not return these values, such as a missing permission. nil
+	// means that it does. While it is set, Unattended is not known.
+	Unreadable error
 
-	moving bool // it is being joined or left
+	moving bool // a join or a leave is in progress
 }
 
-// seen is what the broker says of a group.
+// seen contains the broker's values for a group.
 type seen struct {
 	known              bool
 	members, strangers int
 	backlog            int64
 	alone              bool
+	err                error
 }
 
-// Status returns a copy of what is known now.
+// Status returns a copy of the current state.
 func (r *Runner) Status() Status {
 	s := Status{Group: r.group, Epoch: r.follower.History().Epoch, Problem: r.follower.Problem()}
 	r.mu.Lock()
@@ -55,7 +59,7 @@ func (r *Runner) Status() Status {
 	for _, p := range r.places {
 		g := GroupStatus{
 			Name: p.name, Color: p.color, Lane: p.lane, Wanted: r.wants(p), Joined: p.member != nil, moving: p.moving, Err: p.err, Stats: p.past,
-			Members: -1, Strangers: p.seen.strangers, Backlog: p.seen.backlog, Unattended: p.seen.alone,
+			Members: -1, Strangers: p.seen.strangers, Backlog: p.seen.backlog, Unattended: p.seen.alone, Unreadable: p.seen.err,
 		}
 		if p.seen.known {
 			g.Members = p.seen.members
@@ -77,7 +81,7 @@ func (s *Status) settled() bool {
 	return true
 }
 
-// missing says what is not as wanted.
+// missing returns an error for each group that is not in the wanted state, or nil.
 func (s *Status) missing() error {
 	var errs []error
 	for _, g := range s.Groups {
@@ -91,8 +95,8 @@ func (s *Status) missing() error {
 	return errors.Join(errs...)
 }
 
-// watch asks the broker about the groups that exist, and warns of one that has
-// messages and no member.
+// watch periodically reads members and backlog of the existing groups from the broker, and logs an
+// error for a group that has messages and no member.
 func (r *Runner) watch() {
 	for wait := r.cfg.watch; ; wait = r.cfg.watch + rand.N(r.cfg.watch/4+1) {
 		pause.For(r.ctx, wait)
@@ -111,7 +115,7 @@ func (r *Runner) watch() {
 	}
 }
 
-// exists reports whether a group is there by the history.
+// exists reports whether the group exists according to the history.
 func (r *Runner) exists(p *place) bool {
 	if p.lane != "" {
 		_, there := r.laneOf(p)
@@ -129,22 +133,25 @@ func (r *Runner) exists(p *place) bool {
 	return false
 }
 
-// look asks the broker; what it does not say is not known.
+// look reads the members and the backlog of a group from the broker.
 func (r *Runner) look(p *place) (now seen) {
 	ctx, cancel := context.WithTimeout(r.ctx, askLimit)
 	defer cancel()
+	var backlog int64
 	members, strangers, err := r.driver.Members(ctx, p.name)
-	if err != nil {
-		return now
+	if err == nil {
+		backlog, err = r.driver.Backlog(ctx, p.name)
 	}
-	backlog, err := r.driver.Backlog(ctx, p.name)
 	if err != nil {
-		return now
+		if p.seen.err == nil && r.ctx.Err() == nil { // only this goroutine writes p.seen
+			r.log.Warn("bluegreen: cannot read the backlog of a consumer group; waiting messages would not be reported", "group", p.name, "error", err)
+		}
+		return seen{err: err}
 	}
 	now = seen{known: true, members: len(members) + strangers, strangers: strangers, backlog: backlog}
 	now.alone = now.members == 0 && backlog > 0
-	if now.alone && !p.seen.alone { // p.seen is written by this goroutine alone
-		r.log.Error("bluegreen: messages wait in a consumer group that nobody runs", "group", p.name, "backlog", backlog)
+	if now.alone && !p.seen.alone { // only this goroutine writes p.seen
+		r.log.Error("bluegreen: messages wait in a consumer group without members", "group", p.name, "backlog", backlog)
 	}
 	return now
 }
@@ -168,15 +175,15 @@ func newRunnerConfig(opts []RunnerOption) runnerConfig {
 	return c
 }
 
-// WithLeaveLimit sets how long the handlers that run may take when a group is
-// left; the default is 30 s. Messages whose handlers take longer are delivered
-// again. A shutdown has the limit of [sdk.Client.Shutdown] instead.
+// WithLeaveLimit sets how long running handlers may take when the process leaves a group. The
+// default is 30 s. Messages whose handlers take longer are delivered again. During a shutdown, the
+// limit of [sdk.Client.Shutdown] applies instead.
 func WithLeaveLimit(d time.Duration) RunnerOption {
 	return runnerOption(func(c *runnerConfig) { c.leaveLimit = d })
 }
 
-// WithWatchInterval sets how often the broker is asked about members and backlog
-// of the groups; the default is 30 s.
+// WithWatchInterval sets the interval at which the runner reads members and backlog of the groups
+// from the broker. The default is 30 s.
 func WithWatchInterval(d time.Duration) RunnerOption {
 	return runnerOption(func(c *runnerConfig) {
 		if d > 0 {

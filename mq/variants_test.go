@@ -6,30 +6,31 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// variant says what is left out, or done otherwise. The zero variant is right.
+// variant describes a variant of the protocol that omits or changes a step. The zero variant is
+// correct.
 type variant struct {
 	name string
 
-	noPrepare bool // coloured groups begin at the end of the queues when their member hears of them
-	noFence   bool // a member judges a message of a newer epoch by what it knows
-	byRule    bool // a member judges by what it knows, whatever the stamp says
-	byTime    bool // a member judges by when the broker stored the message
-	editable  bool // the second publish says that the first never was
-	oldBinary bool // a member without the SDK may be in base at the handover
-	tooEarly  bool // coloured groups are retired without looking what is left in them
+	noPrepare bool // coloured groups begin at the end of the queues when their member learns of them
+	noFence   bool // a member judges a message of a newer epoch by the history that it has
+	byRule    bool // a member judges by the history that it has and ignores the stamp
+	byTime    bool // a member judges by the time at which the broker stored the message
+	editable  bool // the second publish removes the first one from the history
+	oldBinary bool // a member without the SDK may be in base at the migration
+	tooEarly  bool // coloured groups are retired without a check that they are empty
 
-	byMember bool // a lane's messages are base's while the lane has no process
+	byMember bool // base owns a lane's messages while the lane has no process
 
-	hasty bool // the history forgets a lane whose messages base still has to pass over
+	hasty bool // the history forgets a lane although base has not read past its messages
 
-	lane  bool // a lane has a group beside that of blue; the second publish ends it
+	lane  bool // a lane and blue have a group; the second publish ends the lane
 	rekey bool // the second publish moves the service to another channel instead of back to one group
 	want  string
 }
 
 var sub = Subscription{Group: "stock", Topic: "orders"}
 
-// histories are the documents of the epochs 0, 1 and 2.
+// histories returns the documents of the epochs 0, 1 and 2.
 func (v variant) histories(t *testing.T) (list [lastEpoch + 1]*History) {
 	first := Entry{Service: "stock", Subscription: sub, Channel: "a", From: 1}
 	over := first
@@ -62,7 +63,7 @@ func (v variant) histories(t *testing.T) (list [lastEpoch + 1]*History) {
 	return list
 }
 
-// withoutLane is the last of the histories when the lane was forgotten.
+// withoutLane returns the last of the histories after the lane was forgotten.
 func (v variant) withoutLane(t *testing.T) *History {
 	last := v.histories(t)[lastEpoch]
 	if !v.lane {
@@ -81,12 +82,12 @@ func (v variant) withoutLane(t *testing.T) *History {
 
 var texts = [...]string{sdk.Blue: "a:b:1~b:g:1", sdk.Green: "a:g:1~b:b:1", inLane: "@f-1#4711~a:b:1"}
 
-// has reports whether there is a group beside base.
+// has reports whether the group g exists in addition to base.
 func (v variant) has(g int) bool {
 	return g == int(sdk.Blue) || v.lane && g == inLane || !v.lane && g == int(sdk.Green)
 }
 
-// ends reports whether a group is to end after the second publish.
+// ends reports whether the second publish ends the group.
 func (v variant) ends(g int) bool { return v.has(g) && (!v.lane || g == inLane) }
 
 func groupOf(o Ownership) int {
@@ -143,7 +144,7 @@ func TestModel(t *testing.T) {
 			switch {
 			case v.lane && v.want == "":
 				what.color[1] = inLane
-			case v.lane: // shows sooner what is wrong
+			case v.lane: // finds the fault sooner
 				what.color = [messages]sdk.Color{inLane, inLane}
 			}
 			x := explore(t, v, what)

@@ -10,11 +10,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A colour is certified only when its Java jobs are silent; a deployment does not
-// revoke that, and a run does.
+// TestCertificate checks that a colour gets a certificate only when its Java jobs are idle. A
+// deployment does not revoke the certificate; a run does.
 func TestCertificate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		defer w.close()
 		w.z.join(job, green1, "1")
 		blue := w.z.join(job, blue1, "1")

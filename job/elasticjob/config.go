@@ -12,55 +12,54 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Config says which jobs are drained, and how.
+// Config selects the jobs that a [Drainer] drains, and sets its limits.
 type Config struct {
-	// Servers are the addresses of one ZooKeeper ensemble, host:port each.
+	// Servers are the addresses of one ZooKeeper ensemble, each as host:port.
 	Servers []string
-	// Namespace is the one that the Java programs give to their registry centre. If
-	// their list of servers ends in a path, it comes before it: "path/namespace".
+	// Namespace is the namespace of the Java programs' registry centre. If their server list ends
+	// in a path, put it in front: "path/namespace".
 	Namespace string
-	// Digest is "user:password", as the Java programs give it to their registry
-	// centre; "" if they do not.
+	// Digest is the "user:password" that the Java programs use for their registry centre, or "".
 	Digest string
 	// TLS, if set, secures the connections.
 	TLS *tls.Config
 
-	// ColorOf says which half the server at an IPv4 address belongs to; sdk.Neutral for
-	// one that is in none. It must answer at once, always say the same, and be safe for
-	// concurrent use. Two halves cannot share an address: ElasticJob knows no more of a
-	// server.
+	// ColorOf returns the colour of the server at an IPv4 address, or sdk.Neutral if the server has
+	// none. It must return immediately, always give the same result, and be safe for concurrent
+	// use. Two colours cannot share an address, because ElasticJob identifies a server only by its
+	// address.
 	ColorOf func(ip string) sdk.Color
-	// Jobs are patterns for the names of the jobs, as [path.Match] reads them; none
-	// means all. They are needed where services share a namespace.
+	// Jobs are patterns for the names of the jobs, in the syntax of [path.Match]. Without patterns
+	// the Drainer handles all jobs. Set them if several services share a namespace.
 	Jobs []string
-	// AllowNeutral lets a process count as converged although servers run its jobs that
-	// have no colour, which no drain reaches.
+	// AllowNeutral lets a process count as converged even if servers without a colour run its jobs.
+	// Such servers cannot be drained.
 	AllowNeutral bool
-	// DisableAll disables the servers of a colour also where no other server would run
-	// the job: it does not run then until the colour is at full again.
+	// DisableAll disables the servers of a colour even if no other server can run the job. The job
+	// then does not run until the colour is at stage full again.
 	DisableAll bool
 
-	// Window is for how long nothing may run until a job counts as drained, and an
-	// instance be gone until what it has left is stuck; 0 is 10 s.
+	// Window is how long nothing must run before a job counts as drained. It is also how long an
+	// instance must be gone before the items that it left behind are [Stuck]. 0 means 10 s.
 	Window time.Duration
-	// RunLimit is how long a run takes at most; 0 is 10 minutes. A longer one is
-	// [Stuck]. So long, too, what ran in a session that was lost is [Unknown].
+	// RunLimit is the maximum duration of a run; 0 means 10 minutes. A longer run is [Stuck]. A
+	// run that lost its session is [Unknown] for the same time.
 	RunLimit time.Duration
-	// Assume is after how long a job counts as drained whose runs are not monitored; 0
-	// means never: it stays [Unknown], and the colour is not certified without force.
+	// Assume is the time after which a job without execution monitoring counts as drained. With 0
+	// it stays [Unknown], and the colour gets a certificate only by force.
 	Assume time.Duration
-	// Poll is how often jobs are looked at while a colour is on its way out, and the list
-	// of jobs always; 0 is one second. Drained jobs are looked at five times less often.
-	// A server that starts is seen at once.
+	// Poll is the interval between two checks of a job while its colour is draining, and between
+	// two reads of the list of jobs; 0 means one second. Drained jobs are checked five times less
+	// often. The Drainer detects a server that starts immediately.
 	Poll time.Duration
-	// SessionTimeout is for how long ZooKeeper may be silent until everything is
-	// [Unknown]; 0 is 10 s.
+	// SessionTimeout is how long ZooKeeper may be unreachable before all jobs are [Unknown]; 0
+	// means 10 s.
 	SessionTimeout time.Duration
-	// Logger gets what is worth telling; nil is slog.Default().
+	// Logger receives the log messages; nil means slog.Default().
 	Logger *slog.Logger
 }
 
-// withDefaults checks the configuration and fills it up.
+// withDefaults checks the configuration and returns a copy with all defaults.
 func (c Config) withDefaults() (*Config, error) {
 	c.Namespace = strings.Trim(c.Namespace, "/")
 	switch {
@@ -90,7 +89,7 @@ func (c Config) withDefaults() (*Config, error) {
 	return &c, nil
 }
 
-// has reports whether a job is one of those to be drained.
+// has reports whether the configuration selects a job.
 func (c *Config) has(job string) bool {
 	for _, p := range c.Jobs {
 		if ok, _ := path.Match(p, job); ok {

@@ -13,12 +13,12 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// link is a connection to ZooKeeper that can be closed at once.
+// link is a connection to ZooKeeper that can be closed without delay.
 type link struct {
 	*zk.Conn
-	ended <-chan zk.Event // closed at the very end
+	ended <-chan zk.Event // closed when the client has ended
 	tls   *tls.Config
-	limit time.Duration // for an answer
+	limit time.Duration // timeout for a response
 
 	mu     sync.Mutex
 	raw    net.Conn
@@ -26,7 +26,8 @@ type link struct {
 	err    error // why the last dial failed
 }
 
-// connect waits for a session, until ctx ends or ZooKeeper was silent for too long.
+// connect connects to ZooKeeper and waits for a session. It fails if ctx ends or the session
+// timeout expires first.
 func connect(ctx context.Context, cfg *Config, event func(zk.Event)) (*link, error) {
 	l := &link{tls: cfg.TLS, limit: cfg.SessionTimeout}
 	up := make(chan struct{})
@@ -61,7 +62,7 @@ func connect(ctx context.Context, cfg *Config, event func(zk.Event)) (*link, err
 	return l, nil
 }
 
-// dial is the client's way to the network.
+// dial opens the network connections of the ZooKeeper client.
 func (l *link) dial(network, address string, timeout time.Duration) (net.Conn, error) {
 	dialer := &net.Dialer{Timeout: timeout}
 	var c net.Conn
@@ -84,13 +85,13 @@ func (l *link) dial(network, address string, timeout time.Duration) (net.Conn, e
 	return l.raw, nil
 }
 
-// close ends the session and waits for the client's goroutines, no longer than ctx.
+// close ends the session and waits for the client's goroutines, until ctx ends.
 func (l *link) close(ctx context.Context) error {
 	l.Close()
 	l.mu.Lock()
 	l.closed = true
 	if l.raw != nil {
-		_ = l.raw.Close() // the client may wait for an answer that never comes
+		_ = l.raw.Close() // the client may be waiting for a response that never comes
 	}
 	l.mu.Unlock()
 	for {
@@ -105,8 +106,8 @@ func (l *link) close(ctx context.Context) error {
 	}
 }
 
-// patient bounds how long an answer is waited for: for a new session, the client
-// would wait ten times as long.
+// patient limits the time for a response. While it creates a session, the ZooKeeper client would
+// wait ten times as long.
 type patient struct {
 	net.Conn
 	limit time.Duration
@@ -120,8 +121,8 @@ func (p patient) SetReadDeadline(t time.Time) error {
 	return p.Conn.SetReadDeadline(t)
 }
 
-// hosts hands out the servers by name, in turn: the client's own list would look
-// their addresses up only once.
+// hosts returns the servers by name, in turn. The host provider of the client would resolve their
+// addresses only once.
 type hosts struct {
 	mu    sync.Mutex
 	names []string
@@ -155,7 +156,7 @@ func (h *hosts) Connected() {
 	h.tried = 0
 }
 
-// logger passes on what the client says to itself.
+// logger writes the messages of the ZooKeeper client to the log, at level debug.
 type logger struct{ *slog.Logger }
 
 // Printf implements [zk.Logger].

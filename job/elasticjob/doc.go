@@ -1,18 +1,18 @@
-// Package elasticjob makes the jobs of existing ElasticJob Lite clusters follow the
-// traffic rules, from outside: the Java programs need no change.
+// Package elasticjob makes the jobs of existing ElasticJob Lite clusters follow the rules of a
+// release. It works from outside: the Java programs need no change.
 //
-// A [Drainer] is one program beside them. It marks the servers of a colour as
-// disabled in ZooKeeper while that colour is below stage full, waits for what still
-// runs, and enables them again afterwards. Towards control it is a process of that
-// colour: with [Drainer.Follow] the certificate of a colour covers its Java jobs.
+// A [Drainer] runs in a separate program. While a colour is below stage full, the Drainer marks the
+// colour's servers as disabled in ZooKeeper and waits for active runs. Afterwards it enables the
+// servers again. [Drainer.Follow] adds the Java jobs to the agent report of the colour, so that the
+// colour's certificate covers them.
 //
-// The user decides which address belongs to which colour, and gets to read what
-// cannot be known: a job is [Drained] only where ZooKeeper proves it, and otherwise
-// [Stuck] or [Unknown], with item and server. What to do then is in [JobStatus].
+// The configuration maps the address of each server to a colour. A job is [Drained] only if
+// ZooKeeper proves that nothing runs. Otherwise it is [Stuck] or [Unknown], and [JobStatus] names
+// the item, the server and the reason.
 //
-// What it has disabled, it remembers in a node of its own, beside the namespace of
-// ElasticJob: no Java program looks there, and a server that a person has disabled
-// stays disabled. It works with ElasticJob 3.0.2 and later on ZooKeeper. A job of ten
-// items costs some forty small reads a second while a colour leaves, a fifth of that
-// when it is drained, and none otherwise.
+// The Drainer records each server that it has disabled in a separate node, outside the namespace of
+// ElasticJob. Java programs do not read this node, and a server that an operator has disabled stays
+// disabled. The package supports ElasticJob 3.0.2 and later with ZooKeeper. A job of ten items
+// causes about 40 small reads per second while a colour is draining, a fifth of that when it is
+// drained, and none otherwise.
 package elasticjob

@@ -14,11 +14,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Drainer keeps the servers of ElasticJob as the traffic rules say. Its methods may
-// be called concurrently.
+// Drainer enables and disables the servers of ElasticJob according to the traffic rules. Its
+// methods may be called concurrently.
 //
-// It is level-triggered and keeps nothing that matters in memory: it can be killed
-// and started again at any time, and a second one may run beside it.
+// It keeps no essential state in memory. It can therefore be killed and started again at any time,
+// and two Drainers can run at the same time.
 type Drainer struct {
 	cfg    *Config
 	log    *slog.Logger
@@ -27,21 +27,21 @@ type Drainer struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
-	list   chan struct{} // the namespace has to be read
+	list   chan struct{} // signals that the list of jobs must be read
 
 	mu      sync.Mutex
 	follows sdk.PerColor[*follower]
 	keepers map[string]*keeper
-	past    sdk.PerColor[int64] // starts of jobs that are gone
-	listed  bool                // the namespace was read once
-	err     error               // why it could not be read the last time
-	silent  bool                // ZooKeeper has not answered for too long
+	past    sdk.PerColor[int64] // starts of jobs that no longer exist
+	listed  bool                // the namespace has been read at least once
+	err     error               // why the last read of the namespace failed
+	silent  bool                // ZooKeeper has not responded within the session timeout
 	pulse   *time.Timer
 }
 
-// Open connects to ZooKeeper, which takes as long as ctx or the session's timeout
-// allows. It changes nothing before a client is followed. The error names a
-// namespace that does not exist, and those that do.
+// Open connects to ZooKeeper. It waits until ctx ends or the session timeout expires. A Drainer
+// changes nothing until [Drainer.Follow] is called. If the namespace does not exist, the error
+// lists the existing ones.
 func Open(ctx context.Context, cfg Config) (*Drainer, error) {
 	full, err := cfg.withDefaults()
 	if err != nil {
@@ -55,7 +55,7 @@ func Open(ctx context.Context, cfg Config) (*Drainer, error) {
 	return d, nil
 }
 
-// dialTree connects a tree, and looks whether the namespace is there.
+// dialTree connects a tree and checks that the namespace exists.
 func dialTree(ctx context.Context, cfg *Config, t *tree) (*link, error) {
 	l, err := connect(ctx, cfg, t.event)
 	if err != nil {
@@ -83,9 +83,9 @@ func (d *Drainer) start() {
 	d.wg.Go(d.run)
 }
 
-// Close ends the drainer and waits for what it does, no longer than ctx. Servers stay
-// as they are; see [Release]. Shut the clients down before, so that their last reports
-// say what is true.
+// Close stops the Drainer and waits for its goroutines, until ctx ends. The servers keep their
+// state; use [Release] to enable them. Shut down the clients first, so that their last reports are
+// correct.
 func (d *Drainer) Close(ctx context.Context) error {
 	d.cancel()
 	d.pulse.Stop()
@@ -97,7 +97,7 @@ func (d *Drainer) Close(ctx context.Context) error {
 	}
 	var err error
 	if d.link != nil {
-		err = d.link.close(ctx) // which ends every call that waits for an answer
+		err = d.link.close(ctx) // this ends all calls that wait for a response
 	}
 	ended := make(chan struct{})
 	go func() { d.wg.Wait(); close(ended) }()
@@ -109,7 +109,7 @@ func (d *Drainer) Close(ctx context.Context) error {
 	}
 }
 
-// run keeps a keeper for each job of the namespace.
+// run runs a keeper for each job of the namespace.
 func (d *Drainer) run() {
 	for d.ctx.Err() == nil {
 		names, err := d.tree.jobs()
@@ -121,11 +121,11 @@ func (d *Drainer) run() {
 	}
 }
 
-// noteList starts keepers for new jobs and ends those of jobs that are gone.
+// noteList starts keepers for new jobs and stops those of deleted jobs.
 func (d *Drainer) noteList(names []string, err error) {
 	said := err == nil || errors.Is(err, zk.ErrNoNode) || refused(err)
 	if !said {
-		return // a connection that is lost may come back before anybody needs it
+		return // a lost connection may return before the session timeout
 	}
 	d.answered()
 	d.mu.Lock()
@@ -167,7 +167,8 @@ func (d *Drainer) noteList(names []string, err error) {
 	}
 }
 
-// wake is called when something has changed in ZooKeeper or in the rules.
+// wake triggers a reconciliation after a change in ZooKeeper or in the rules. An empty job stands
+// for all jobs.
 func (d *Drainer) wake(job string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -181,7 +182,7 @@ func (d *Drainer) wake(job string) {
 	}
 }
 
-// answered notes that ZooKeeper is there.
+// answered records a response from ZooKeeper.
 func (d *Drainer) answered() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -193,8 +194,8 @@ func (d *Drainer) answered() {
 	}
 }
 
-// lose notes that ZooKeeper was silent for too long. The client for ZooKeeper learns
-// that its session is over only when it gets a new connection.
+// lose records that ZooKeeper has been unreachable for too long. The ZooKeeper client itself
+// notices the end of its session only when it has a new connection.
 func (d *Drainer) lose() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -202,11 +203,11 @@ func (d *Drainer) lose() {
 		return
 	}
 	d.silent = true
-	d.log.Warn("bluegreen: ZooKeeper does not answer: nobody knows what ElasticJob runs", "for", d.cfg.SessionTimeout)
+	d.log.Warn("bluegreen: ZooKeeper is unavailable: running ElasticJob shards are unknown", "for", d.cfg.SessionTimeout)
 	d.recheck()
 }
 
-// recheck lets the clients look again at what their parts say.
+// recheck makes the clients query their parts again.
 func (d *Drainer) recheck() {
 	for _, c := range sdk.Colors {
 		if f := d.follows.Of(c); f != nil {

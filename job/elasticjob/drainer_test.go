@@ -17,13 +17,13 @@ const job = "/ns/settle"
 
 func TestDrainAndBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		w.publish(sdk.Full, sdk.Full)
 		defer w.close()
 		w.z.join(job, green1, "1")
 		blue := w.z.join(job, blue1, "1")
 		w.z.join(job, blue2, "1")
-		w.z.put(job+"/servers/"+blue2, "DISABLED", 0) // by a person
+		w.z.put(job+"/servers/"+blue2, "DISABLED", 0) // by an operator
 		blue.begin("1", false)
 		w.wantState("before", "settle", Active)
 		if got := w.report(); got.Converged != w.revision || got.Work[0].Drained || got.Work[0].Revision != w.revision {
@@ -64,7 +64,7 @@ func TestDrainAndBack(t *testing.T) {
 
 func TestStartUnderDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		w.publish(sdk.Full, sdk.Full)
 		defer w.close()
 		w.z.join(job, green1, "1")
@@ -75,7 +75,7 @@ func TestStartUnderDrain(t *testing.T) {
 		blue.die()
 		synctest.Wait()
 		w.log.take()
-		w.z.join(job, blue1, "2") // fake time stands still
+		w.z.join(job, blue1, "2") // no time passes in between
 		w.server("started again", "settle", blue1, "DISABLED")
 		w.wantState("started again", "settle", Drained)
 		if told := w.log.take(); strings.Contains(told, "draining") {
@@ -84,7 +84,7 @@ func TestStartUnderDrain(t *testing.T) {
 		w.z.join(job, blue2, "1")
 		w.server("a new server", "settle", blue2, "DISABLED")
 		w.z.put("/ns/late/config", "monitorExecution: true", 0)
-		synctest.Wait() // it is seen without servers
+		synctest.Wait() // let the drainer see the job without servers
 		w.z.join("/ns/late", green1, "1")
 		w.z.join("/ns/late", blue1, "1")
 		w.server("a new job", "late", blue1, "DISABLED")
@@ -100,10 +100,10 @@ func TestStartUnderDrain(t *testing.T) {
 	})
 }
 
-// What a drainer has disabled is known to the next one.
+// TestKilledDrainer checks that a new drainer knows the servers that the previous one has disabled.
 func TestKilledDrainer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		w.publish(sdk.Full, sdk.Full)
 		w.z.join(job, green1, "1")
 		w.z.join(job, blue1, "1")
@@ -125,7 +125,7 @@ func TestKilledDrainer(t *testing.T) {
 
 func TestHeld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		w.publish(sdk.Full, sdk.Full)
 		defer w.close()
 		w.z.join(job, blue1, "1")
@@ -142,7 +142,7 @@ func TestHeld(t *testing.T) {
 
 func TestSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		w.publish(sdk.Full, sdk.Full)
 		defer w.close()
 		w.z.join(job, green1, "1")
@@ -176,10 +176,11 @@ func TestSilence(t *testing.T) {
 	})
 }
 
-// A person who is faster than the drainer keeps what he has done.
+// TestDisabledMeanwhile checks a server that an operator disables just before the drainer does: it
+// stays disabled after the drain.
 func TestDisabledMeanwhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		defer w.close()
 		w.publish(sdk.Full, sdk.Full)
 		w.z.join(job, green1, "1")
@@ -195,27 +196,27 @@ func TestDisabledMeanwhile(t *testing.T) {
 	})
 }
 
-// As long as nobody knows the rules, servers stay as they are.
+// TestNoRules checks that servers keep their state until rules have been read.
 func TestNoRules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		w.close()
 		w.z.join(job, green1, "1")
 		w.z.join(job, blue1, "1")
 		w.source.SetError(errors.New("no answer"))
-		w.open(func(c *Config) { c.DisableAll = true }) // so that nothing else holds it back
+		w.open(func(c *Config) { c.DisableAll = true }) // so that no other condition prevents disabling
 		defer w.close()
 		w.server("no answer yet", "settle", blue1, "ENABLED")
-		time.Sleep(2 * time.Minute) // longer than a start waits
+		time.Sleep(2 * time.Minute) // longer than the client waits at its start
 		w.server("no answer", "settle", blue1, "ENABLED")
 		w.server("no answer", "settle", green1, "ENABLED")
 	})
 }
 
-// The first server of a colour joins while the job is being looked at.
+// TestJoinedWhileLooking covers the first server of a colour that joins during a check.
 func TestJoinedWhileLooking(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		defer w.close()
 		w.publish(sdk.Out, sdk.Full)
 		w.z.join(job, green1, "1")
@@ -223,19 +224,20 @@ func TestJoinedWhileLooking(t *testing.T) {
 		w.server("green", "settle", green1, "ENABLED")
 		var once sync.Once
 		w.z.onRead(func(path string) {
-			if path == job+"/instances" { // after the servers
+			if path == job+"/instances" { // is read after the servers
 				once.Do(func() { w.z.join(job, blue1, "1") })
 			}
 		})
-		w.z.remove(job + "/instances/" + green2 + "@-@1") // wakes, and takes the watch with it
+		w.z.remove(job + "/instances/" + green2 + "@-@1") // triggers a check and consumes the watch
 		w.server("seen by its instance only", "settle", blue1, "DISABLED")
 	})
 }
 
-// A session that ends in the middle of a look takes mark and instance with it.
+// TestSessionLostWhileLooking covers a session that ends during a check, so that the mark and the
+// instance disappear together.
 func TestSessionLostWhileLooking(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		defer w.close()
 		w.z.join(job, green1, "1")
 		blue := w.z.join(job, blue1, "1")
@@ -260,7 +262,7 @@ func TestSessionLostWhileLooking(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		w.publish(sdk.Full, sdk.Full)
 		defer w.close()
 		w.z.join(job, green1, "1")
@@ -284,7 +286,7 @@ func TestRefused(t *testing.T) {
 
 func TestClear(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		w.publish(sdk.Full, sdk.Full)
 		defer w.close()
 		w.z.join(job, green1, "1")
@@ -309,7 +311,7 @@ func TestClear(t *testing.T) {
 
 func TestRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		w.publish(sdk.Full, sdk.Full)
 		w.z.join(job, green1, "1")
 		w.z.join(job, blue1, "1")
@@ -328,7 +330,7 @@ func TestRelease(t *testing.T) {
 
 func TestFollowRefuses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		w.publish(sdk.Full, sdk.Full)
 		defer w.close()
 		for _, id := range []sdk.Identity{{Service: "order"}, {Service: "order", Color: sdk.Blue}} {

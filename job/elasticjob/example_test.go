@@ -9,8 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// One program beside the Java ones, with a client for each colour. On Nacos, each of
-// them has a connection of its own, for its reports.
+// The program runs next to the Java programs and has a client for each colour. With Nacos, each
+// client has its own connection for its reports.
 func Example() {
 	ctx := context.Background()
 	halves := map[string]sdk.Color{"10.0.0.1": sdk.Blue, "10.0.0.2": sdk.Green}

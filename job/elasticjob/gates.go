@@ -2,37 +2,36 @@ package elasticjob
 
 import "github.com/bluegreen-go/bluegreen/sdk"
 
-// want is what the rules say of a colour's jobs.
+// want is the state that the rules require for a colour's jobs.
 type want struct {
-	Known    bool  // nobody follows the rules for the colour, or none were read
-	Closed   bool  // its servers are to run nothing
-	Revision int64 // of the service's active channel, 0 if there is none
+	Known    bool  // false if no client follows the colour, or no rules have been read
+	Closed   bool  // the colour's servers must run nothing
+	Revision int64 // revision of the service's active channel, 0 if there is none
 }
 
-// action is something that is written.
+// action is a kind of write to ZooKeeper.
 type action int
 
 const (
 	disable action = iota
-	enable         // and forget
-	forget         // that this program has disabled a server
-	reshard        // ask for the items to be divided anew
+	enable         // also deletes the record
+	forget         // deletes the record that this program has disabled a server
+	reshard        // requests resharding
 )
 
 type write struct {
 	do     action
 	ip     string
 	server server
-	record record // zero: there is none yet
+	record record // zero if there is none yet
 }
 
-// gates says what has to be written so that the servers do as wanted, and which
-// are held: they are not disabled, because then nobody would run the job.
+// gates returns the writes that bring the servers to the required state. held lists the servers
+// that are not disabled, because no other server would run the job.
 //
-// Only servers with a live instance are disabled, because an instance that joins
-// enables its server anyway, and those of earlier lives may be thousands. One that
-// was disabled before is disabled again as soon as it is enabled, before its
-// instance has joined.
+// Only servers with a live instance are disabled. An instance that joins enables its server anyway,
+// and there may be thousands of servers from earlier deployments. A server that was disabled before
+// is disabled again as soon as it is enabled, before its instance has joined.
 func gates(cfg *Config, s *snapshot, wants sdk.PerColor[want]) (writes []write, held []string) {
 	var closing []write
 	for _, ip := range sorted(s.Servers) {
@@ -48,7 +47,9 @@ func gates(cfg *Config, s *snapshot, wants sdk.PerColor[want]) (writes []write, 
 		case !wanted.Closed && recorded && s.ours(ip):
 			w.do = enable
 			writes = append(writes, w)
-		case !wanted.Closed && recorded && srv.disabled() && !s.live(ip): // who joins will tell whose it is
+		// Keep the record: an instance that joins will show whether this program has disabled the
+		// server.
+		case !wanted.Closed && recorded && srv.disabled() && !s.live(ip):
 		case rec != (record{}) && (!recorded || !wanted.Closed):
 			w.do = forget
 			writes = append(writes, w)
@@ -68,10 +69,10 @@ func gates(cfg *Config, s *snapshot, wants sdk.PerColor[want]) (writes []write, 
 	return append(writes, closing...), nil
 }
 
-// ours reports whether a recorded server is disabled because this program has done
-// it. An instance that has lost its session writes the status again as it was, and
-// then joins; who writes it and does not join is a person. So is, in the end, a job
-// whose configuration says that servers start disabled until somebody enables them.
+// ours reports whether a recorded server is disabled because of this program. An instance that has
+// lost its session writes the same status again and then joins. If the status was written but no
+// instance joins, an operator has written it. The result is also false if the configuration of the
+// job makes new servers start disabled until an operator enables them.
 func (s *snapshot) ours(ip string) bool {
 	srv, rec := s.Servers[ip], s.Records[ip]
 	if !srv.disabled() || s.Config != nil && s.Config.Disabled && s.joined(ip, rec.At) {
@@ -80,7 +81,7 @@ func (s *snapshot) ours(ip string) bool {
 	return srv.At == rec.At || s.joined(ip, srv.At)
 }
 
-// servedBeside reports whether a server runs the job that is not to be drained.
+// servedBeside reports whether a server that must not be drained runs the job.
 func (s *snapshot) servedBeside(cfg *Config, wants sdk.PerColor[want]) bool {
 	for ip, srv := range s.Servers {
 		if !srv.disabled() && s.live(ip) && !wants.Of(cfg.ColorOf(ip)).Closed {

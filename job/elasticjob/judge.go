@@ -9,34 +9,33 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// judgement is what follows from a look at a job.
+// judgement is the result of one check of a job.
 type judgement struct {
 	Status sdk.PerColor[JobStatus]
 	Writes []write
-	Open   sdk.PerColor[[]string] // what keeps the process from being converged
+	Open   sdk.PerColor[[]string] // reasons why the process has not converged
 }
 
-// history is what has to be remembered from look to look.
+// history is the state that judge keeps from one check to the next.
 type history struct {
 	last     *snapshot
-	first    map[int64]time.Time // when a mark was seen first, by its At
+	first    map[int64]time.Time // when a mark was first seen, by its At
 	gone     map[string]time.Time
 	cut      []cutRun
 	quiet    sdk.PerColor[time.Time] // since when nothing runs and nothing can start
 	starts   sdk.PerColor[int64]
-	unspread time.Time // since when items belong to disabled servers for good
+	unspread time.Time // since when items have been assigned to disabled servers
 }
 
-// cutRun is a run whose instance has lost its session: whether it went on, nobody
-// can tell.
+// cutRun is a run that lost the session of its instance. It is unknown whether the run continued.
 type cutRun struct {
 	item int
 	node string
 	at   time.Time
 }
 
-// judge is the whole judgement of a job: what to say of it, what to write, and what
-// to remember. It changes nothing that it is given, and looks at no clock.
+// judge evaluates a job. It returns the status, the necessary writes and the new history. It does
+// not change its arguments and reads no clock.
 func judge(cfg *Config, at time.Time, s *snapshot, wants sdk.PerColor[want], before history) (judgement, history) {
 	r := review{cfg: cfg, at: at, s: s, wants: wants, before: before, next: history{last: s, starts: before.starts}}
 	writes, held := gates(cfg, s, wants)
@@ -46,7 +45,7 @@ func judge(cfg *Config, at time.Time, s *snapshot, wants sdk.PerColor[want], bef
 	}
 	r.remember(open)
 	j := judgement{Writes: writes}
-	if r.needsResharding() {
+	if r.needsResharding(writes) {
 		j.Writes = append(j.Writes, write{do: reshard})
 	}
 	strangers := r.uncoloured()
@@ -65,7 +64,7 @@ func judge(cfg *Config, at time.Time, s *snapshot, wants sdk.PerColor[want], bef
 	return j, r.next
 }
 
-// review is one judgement on its way.
+// review contains the arguments and intermediate results of one call of judge.
 type review struct {
 	cfg    *Config
 	at     time.Time
@@ -75,7 +74,7 @@ type review struct {
 	next   history
 }
 
-// colorOf is the colour of an instance; ok is false if nobody can tell its address.
+// colorOf returns the colour of an instance. ok is false if the address of the instance is unknown.
 func (r *review) colorOf(id string) (c sdk.Color, ok bool) {
 	ip, ok := r.s.address(id)
 	if !ok {
@@ -84,14 +83,14 @@ func (r *review) colorOf(id string) (c sdk.Color, ok bool) {
 	return r.cfg.ColorOf(ip), true
 }
 
-// concerns reports whether a mark may be about the colour.
+// concerns reports whether a mark may belong to an instance of the colour.
 func (r *review) concerns(c sdk.Color, m mark) bool {
 	color, known := r.colorOf(m.By)
 	return !known || color == c
 }
 
-// markOf returns what an item's marks say of the colour: that it runs there, if one
-// says so.
+// markOf returns the mark of an item that belongs to the colour. If there are several, it prefers
+// the one that the item is running.
 func (r *review) markOf(c sdk.Color, i item) (found mark, ok bool) {
 	for _, m := range i.Marks {
 		if r.concerns(c, m) && (!ok || m.Kind == running) {
@@ -101,11 +100,11 @@ func (r *review) markOf(c sdk.Color, i item) (found mark, ok bool) {
 	return found, ok
 }
 
-// open lists the servers of a colour that are not as wanted yet.
+// open lists the servers of a colour that are not in the required state yet.
 func (r *review) open(c sdk.Color, writes []write, held []string) (open []Reason) {
 	for _, ip := range held {
 		if r.cfg.ColorOf(ip) == c {
-			open = append(open, Reason{State: Held, Item: -1, Node: ip, Text: "is not disabled: nobody else would run the job"})
+			open = append(open, Reason{State: Held, Item: -1, Node: ip, Text: "is not disabled: no other server would run the job"})
 		}
 	}
 	for _, w := range writes {
@@ -117,7 +116,7 @@ func (r *review) open(c sdk.Color, writes []write, held []string) (open []Reason
 	return open
 }
 
-// status says how the job is for a colour.
+// status returns the status of the job for a colour.
 func (r *review) status(c sdk.Color, open []Reason) JobStatus {
 	st := JobStatus{Color: c, Starts: r.next.starts.Of(c)}
 	for _, n := range sorted(r.s.Items) {
@@ -148,7 +147,7 @@ func (r *review) status(c sdk.Color, open []Reason) JobStatus {
 	return st
 }
 
-// runs is what a mark says that an item runs.
+// runs returns the reason that follows from a mark that an item is running.
 func (r *review) runs(n int, m mark) Reason {
 	since := r.next.first[m.At]
 	reason := Reason{State: Draining, Item: n, Node: m.By, Text: "runs", Since: since}
@@ -164,7 +163,7 @@ func (r *review) runs(n int, m mark) Reason {
 		reason.State, reason.Text, reason.Since = Stuck, "is marked as running, and the instance is gone: clear the mark if its process is dead", gone
 	case isGone:
 		reason.Text, reason.Since = "runs, and the instance is gone", gone
-	case there && m.Lasting && m.At < by.Born: // a process with the same number, or a session that was cut
+	case there && m.Lasting && m.At < by.Born: // another process with the same ID, or a lost session
 		reason.State, reason.Text = Unknown, "is marked as running from before the instance has joined: clear the mark if that process is dead"
 	case r.at.Sub(since) >= r.cfg.RunLimit:
 		reason.State, reason.Text = Stuck, fmt.Sprintf("runs for longer than %s: until it ends, no item of the job moves to another server", r.cfg.RunLimit)
@@ -172,8 +171,8 @@ func (r *review) runs(n int, m mark) Reason {
 	return reason
 }
 
-// taken is what a mark says that an instance takes an item over from one that has
-// crashed.
+// taken returns the reason that follows from a mark that an instance takes over an item after a
+// crash.
 func (r *review) taken(n int, m mark) Reason {
 	reason := Reason{State: Draining, Item: n, Node: m.By, Text: "is taken over after a crash", Since: r.next.first[m.At]}
 	if gone, isGone := r.next.gone[m.By]; isGone && r.at.Sub(gone) >= r.cfg.Window {
@@ -182,14 +181,14 @@ func (r *review) taken(n int, m mark) Reason {
 	return reason
 }
 
-// blind lists what else speaks against the statement that nothing runs.
+// blind returns further reasons why the job may still be running something.
 func (r *review) blind(c sdk.Color) (reasons []Reason) {
 	add := func(s State, node, text string) {
 		reasons = append(reasons, Reason{State: s, Item: -1, Node: node, Text: text})
 	}
 	for _, id := range sorted(r.s.Instances) {
 		if _, known := r.colorOf(id); !known {
-			add(Unknown, id, "is an instance whose address nobody can tell")
+			add(Unknown, id, "is an instance without a known address")
 		}
 	}
 	if color, known := r.colorOf(r.s.Leader); known && color == c {
@@ -213,20 +212,20 @@ func (r *review) blind(c sdk.Color) (reasons []Reason) {
 	return reasons
 }
 
-// assumed reports whether a job whose runs nobody sees counts as drained.
+// assumed reports whether a job without execution monitoring counts as drained.
 func (r *review) assumed(c sdk.Color) bool {
 	quiet := r.next.quiet.Of(c)
 	return r.cfg.Assume > 0 && !quiet.IsZero() && r.at.Sub(quiet) >= r.cfg.Assume
 }
 
-// warnings are about the job's configuration.
+// warnings returns settings of the job that weaken the guarantees of a drain.
 func (r *review) warnings() (all []string) {
 	c := r.s.Config
 	if c == nil {
 		return nil
 	}
 	if !c.MonitorExecution {
-		all = append(all, "monitorExecution is off: nobody sees what runs")
+		all = append(all, "monitorExecution is off: running shards are not visible")
 	}
 	if c.Failover {
 		all = append(all, "failover is on: a drained server that lives may take over an item of one that crashes")
@@ -240,7 +239,7 @@ func (r *review) warnings() (all []string) {
 	return all
 }
 
-// uncoloured lists servers that run the job and that no drain reaches.
+// uncoloured lists servers that run the job but have no colour, so that they cannot be drained.
 func (r *review) uncoloured() (all []string) {
 	for _, ip := range sorted(r.s.Servers) {
 		if r.cfg.ColorOf(ip) == sdk.Neutral && r.s.live(ip) {

@@ -12,19 +12,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// model is a job whose writes are carried out, and whose Java programs do what they
-// like.
+// model is a job with Java programs that act at random. The test applies the writes of judge to
+// it.
 type model struct {
 	s      *snapshot
 	zxid   int64
-	byHand map[string]bool // servers that a person has disabled
+	byHand map[string]bool // servers that an operator has disabled
 }
 
 var addresses = []string{blue1, blue2, green1, green2, stranger}
 
 func (m *model) tick() int64 { m.zxid++; return m.zxid }
 
-// clone is a copy that shares nothing.
+// clone returns a deep copy.
 func clone(s *snapshot) *snapshot {
 	c := *s
 	c.Servers, c.Instances, c.Records = maps.Clone(s.Servers), maps.Clone(s.Instances), maps.Clone(s.Records)
@@ -40,7 +40,7 @@ func clone(s *snapshot) *snapshot {
 	return &c
 }
 
-// carryOut does to the model what tree.apply does to ZooKeeper.
+// carryOut changes the model as tree.apply changes ZooKeeper.
 func (m *model) carryOut(w write) {
 	switch srv := m.s.Servers[w.ip]; w.do {
 	case disable:
@@ -57,7 +57,7 @@ func (m *model) carryOut(w write) {
 	}
 }
 
-// happen lets one thing happen in the Java programs, or by hand.
+// happen performs one random action of a Java program or an operator.
 func (m *model) happen(t *rapid.T, reconnects bool) {
 	ip := rapid.SampledFrom(addresses).Draw(t, "ip")
 	id := ip + "@-@1"
@@ -66,37 +66,37 @@ func (m *model) happen(t *rapid.T, reconnects bool) {
 	n := rapid.IntRange(0, 2).Draw(t, "item")
 	it := m.s.Items[n]
 	switch rapid.IntRange(0, 8).Draw(t, "what") {
-	case 0, 1: // a start
+	case 0, 1: // an instance starts
 		if !there {
 			srv.Born = m.tick()
 		}
 		m.s.Servers[ip] = server{statusEnabled, srv.Version + 1, srv.Born, m.tick()}
 		m.s.Instances[id] = instance{ip, m.tick()}
 		delete(m.byHand, ip)
-	case 2: // an end
+	case 2: // an instance ends
 		delete(m.s.Instances, id)
 		it.Marks = slices.DeleteFunc(it.Marks, func(x mark) bool { return x.By == id && !x.Lasting })
 		m.s.Items[n] = it
-	case 3: // a person disables it
+	case 3: // an operator disables the server
 		if _, recorded := m.s.Records[ip]; there && (!recorded || !reconnects) {
 			m.s.Servers[ip] = server{statusDisabled, srv.Version + 1, srv.Born, m.tick()}
 			m.byHand[ip] = true
 		}
-	case 8: // its session is lost, and it joins again
+	case 8: // the instance loses its session and joins again
 		if lives && reconnects {
 			m.s.Servers[ip] = server{srv.Status, srv.Version + 1, srv.Born, m.tick()}
 			m.s.Instances[id] = instance{ip, m.tick()}
 		}
-	case 4: // it takes its next item
+	case 4: // the instance starts an item
 		if lives && !srv.disabled() && len(it.Marks) == 0 {
 			m.s.Items[n] = item{Owner: id, Changes: it.Changes + 1, Marks: []mark{{running, id, m.tick(), m.s.Config.Failover}}}
 		}
 	case 5: // an item ends
 		m.s.Items[n] = item{Owner: it.Owner, Changes: it.Changes + 1}
-	case 6: // the items are divided anew
+	case 6: // the items are assigned again
 		m.s.Items[n] = item{Owner: id, Changes: it.Changes + 2, Marks: it.Marks}
 		m.s.Resharding = false
-	case 7: // the node is made anew
+	case 7: // the server's node is deleted
 		if !lives {
 			delete(m.s.Servers, ip)
 			delete(m.byHand, ip)
@@ -104,7 +104,7 @@ func (m *model) happen(t *rapid.T, reconnects bool) {
 	}
 }
 
-// available counts the servers that run the job.
+// available returns the number of enabled servers with a live instance.
 func (m *model) available() (n int) {
 	for ip, srv := range m.s.Servers {
 		if !srv.disabled() && m.s.live(ip) {
@@ -121,8 +121,8 @@ func TestJudgeProperties(t *testing.T) {
 			Config:  &jobConfig{MonitorExecution: true, Failover: rapid.Bool().Draw(t, "failover")},
 			Servers: map[string]server{}, Instances: map[string]instance{}, Items: map[int]item{}, Records: map[string]record{},
 		}}
-		// Who disables a server that was drained cannot be told from an instance that
-		// reconnects after that, so there is only one of them.
+		// If an operator disables a drained server, this looks the same as an instance that
+		// reconnects after the drain. Each test case therefore contains only one of the two.
 		reconnects := rapid.Bool().Draw(t, "reconnects")
 		wants := everyoneIn
 		var past history
@@ -139,7 +139,7 @@ func TestJudgeProperties(t *testing.T) {
 		settle(t, cfg, m, at, everyoneIn, past)
 		for ip, srv := range m.s.Servers {
 			if !m.s.live(ip) {
-				continue // a start enables it
+				continue // its next start enables it
 			}
 			if rec, recorded := m.s.Records[ip]; recorded {
 				t.Fatalf("at full, and %s is still remembered: %v", ip, rec)
@@ -151,7 +151,7 @@ func TestJudgeProperties(t *testing.T) {
 	})
 }
 
-// settle judges until nothing is to be written, and checks each step.
+// settle applies the writes of judge until there are none left, and checks each step.
 func settle(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk.PerColor[want], past history) history {
 	for round := 0; ; round++ {
 		if round > 3 {
@@ -185,7 +185,7 @@ func settle(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk.PerColor[
 	}
 }
 
-// checkDrained compares what is said with what is so.
+// checkDrained compares the reported status with the model.
 func checkDrained(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk.PerColor[want], j judgement, past history) {
 	for _, c := range sdk.Colors {
 		st := j.Status.Of(c)

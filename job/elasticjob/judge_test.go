@@ -1,6 +1,7 @@
 package elasticjob
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -8,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Addresses of the tests: 10.0.0.x is blue, 10.0.1.x green.
+// Addresses of the tests: 10.0.0.x is blue, 10.0.1.x is green.
 const (
 	blue1, blue2   = "10.0.0.1", "10.0.0.2"
 	green1, green2 = "10.0.1.1", "10.0.1.2"
@@ -43,7 +44,7 @@ var (
 	everyoneIn = sdk.PerColor[want]{Blue: want{Known: true}, Green: want{Known: true}}
 )
 
-// drainedJob is a job with a blue and a green server, both at work, blue drained.
+// drainedJob returns a job with a live blue and a live green server. Blue is drained.
 func drainedJob() *snapshot {
 	return &snapshot{
 		Config:  &jobConfig{MonitorExecution: true},
@@ -57,13 +58,13 @@ func drainedJob() *snapshot {
 	}
 }
 
-// sees is one look of a test: how the job is, so long after the start.
+// sees is one check in a test: how the job has changed after a time.
 type sees struct {
 	after  time.Duration
 	change func(*snapshot)
 }
 
-// What may be different in a look.
+// Changes of the job.
 var (
 	still  = func(*snapshot) {}
 	noBlue = func(s *snapshot) { delete(s.Instances, blue1+"@-@7") }
@@ -90,7 +91,7 @@ var statusTests = []struct {
 	cfg    func(*Config)
 	looks  []sees
 	want   State
-	reason string // in the first one
+	reason string // part of the first reason
 }{
 	{"quiet, but just now", nil, []sees{{0, still}}, Draining, "nothing runs"},
 	{"quiet for the window", nil, []sees{{0, still}, {10 * time.Second, still}}, Drained, ""},
@@ -110,7 +111,7 @@ var statusTests = []struct {
 	{"that long no run takes", nil, []sees{{0, runs(blue1+"@-@7", false)}, {time.Second, noBlue}, {10*time.Minute + time.Second, noBlue}}, Drained, ""},
 	{"marks before 3.0.2", nil, []sees{{0, runs("", false)}}, Unknown, "before 3.0.2"},
 	{"a mark nobody can read", nil, []sees{{0, runs("hostname-7", false)}}, Unknown, "no address"},
-	{"an instance nobody can read", nil, []sees{{0, func(s *snapshot) { s.Instances["hostname-7"] = instance{"", 50} }}}, Unknown, "whose address nobody can tell"},
+	{"an instance nobody can read", nil, []sees{{0, func(s *snapshot) { s.Instances["hostname-7"] = instance{"", 50} }}}, Unknown, "without a known address"},
 	{"an odd id with an address", nil, []sees{{0, func(s *snapshot) { s.Instances["hostname-7"] = instance{green2, 50} }}, {time.Minute, still}}, Drained, ""},
 	{"taken over after a crash", nil, []sees{{0, func(s *snapshot) {
 		s.Items[0] = item{Marks: []mark{{failover, blue1 + "@-@7", 40, false}, {failovering, blue1 + "@-@7", 41, true}}}
@@ -123,7 +124,7 @@ var statusTests = []struct {
 	{"nobody else would run it", nil, []sees{{0, func(s *snapshot) {
 		s.Servers[blue1] = server{statusEnabled, 4, 10, 59}
 		delete(s.Instances, green1+"@-@7")
-	}}}, Held, "nobody else would run the job"},
+	}}}, Held, "no other server would run the job"},
 }
 
 func TestStatus(t *testing.T) {
@@ -157,8 +158,8 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// A restart enables the server for a moment. That alone starts nothing, and must not
-// revoke a certificate; a run in that moment must.
+// TestRestartUnderDrain covers a restart, which enables the server for a moment. That alone starts
+// nothing and must not revoke a certificate. A run in that moment must revoke it.
 func TestRestartUnderDrain(t *testing.T) {
 	cfg := testConfig(t)
 	restarted := func(s *snapshot) {
@@ -216,8 +217,8 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-// Nobody asks for new shares if the others have looked while the leader was still in
-// office.
+// TestForgottenResharding covers a change of the leader in which all servers check for the leader
+// too early, so that none requests resharding.
 func TestForgottenResharding(t *testing.T) {
 	cfg := testConfig(t)
 	forgotten := func(change ...func(*snapshot)) []write {
@@ -241,5 +242,27 @@ func TestForgottenResharding(t *testing.T) {
 	}
 	if got := forgotten(func(s *snapshot) { s.Config.StaticSharding = true }); len(got) != 0 {
 		t.Errorf("the items are never to move: got %v", got)
+	}
+}
+
+// TestEnabledServerGetsItems covers a server that is enabled during a change of the leader. It gets
+// no items unless this program requests resharding.
+func TestEnabledServerGetsItems(t *testing.T) {
+	open := sdk.PerColor[want]{Blue: want{Known: true}, Green: want{Known: true}}
+	for name, tt := range map[string]struct {
+		change func(*snapshot)
+		want   bool
+	}{
+		"nobody has asked":     {func(*snapshot) {}, true},
+		"the leader has asked": {func(s *snapshot) { s.Resharding = true }, false},
+		"the items never move": {func(s *snapshot) { s.Config.StaticSharding = true }, false},
+		"no server is enabled": {func(s *snapshot) { s.Records = nil }, false},
+	} {
+		s := drainedJob()
+		tt.change(s)
+		j, _ := judge(testConfig(t), start, s, open, history{})
+		if got := slices.ContainsFunc(j.Writes, func(w write) bool { return w.do == reshard }); got != tt.want {
+			t.Errorf("%s: writes %v, want resharding %t", name, j.Writes, tt.want)
+		}
 	}
 }

@@ -9,19 +9,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// keeper keeps the servers of one job as wanted. One goroutine reads, judges and
-// writes it.
+// keeper keeps the servers of one job in the required state. A single goroutine reads, evaluates
+// and writes the job.
 type keeper struct {
 	d      *Drainer
 	name   string
 	ctx    context.Context
 	cancel context.CancelFunc
 	wake   chan struct{}
-	past   history // of the goroutine
+	past   history // only used by the goroutine
 
 	// Guarded by the drainer's mu.
 	looked bool
-	wants  sdk.PerColor[want] // that now follows
+	wants  sdk.PerColor[want] // the requirements on which now is based
 	now    judgement
 }
 
@@ -39,17 +39,17 @@ func (k *keeper) run() {
 }
 
 const (
-	// rounds bounds how often a look is repeated because something was written.
+	// rounds limits how often a check is repeated because the keeper has written something.
 	rounds = 5
-	// rest is how many times longer than usual the next look at a drained job may wait:
-	// a server that starts wakes the keeper.
+	// rest is the factor by which drained jobs are checked less often. A server that starts wakes
+	// the keeper.
 	rest = 5
 )
 
-// look brings the job to what is wanted and tells how it is then. What is seen on the
-// way is judged, but not told: a server that has just started is enabled for a
-// moment, and that alone means nothing. It returns how long to wait for the next look, 0
-// for until something changes.
+// look brings the job to the required state and publishes its status. It evaluates intermediate
+// states but does not publish them: a server that has just started is enabled for a moment, which
+// means nothing by itself. look returns the delay until the next call; 0 means to wait for a
+// change.
 func (k *keeper) look() (wait time.Duration) {
 	wants := k.d.wants()
 	closed := wants.Blue.Closed || wants.Green.Closed
@@ -83,10 +83,10 @@ func (k *keeper) look() (wait time.Duration) {
 			return k.d.cfg.Poll
 		}
 	}
-	return k.d.cfg.Poll // others write as well: the next look tells
+	return k.d.cfg.Poll // other programs also write; publish the status after the next check
 }
 
-// patience is how long a job can be left alone that is as wanted.
+// patience returns the delay until the next check of a job that is in the required state.
 func (k *keeper) patience(more bool, j judgement) time.Duration {
 	switch {
 	case !more:
@@ -98,14 +98,14 @@ func (k *keeper) patience(more bool, j judgement) time.Duration {
 	}
 }
 
-// remembers reports whether servers were recorded at the last look.
+// remembers reports whether the last check found records of disabled servers.
 func (k *keeper) remembers() bool { return k.past.last != nil && len(k.past.last.Records) > 0 }
 
 func (k *keeper) write(writes []write) error {
 	for _, w := range writes {
 		err := k.d.tree.apply(k.name, w)
 		if conflict(err) {
-			continue // the next look sees what has happened
+			continue // the next check reads the current state
 		}
 		if err != nil {
 			return err
@@ -116,19 +116,19 @@ func (k *keeper) write(writes []write) error {
 		case enable:
 			k.d.log.Info("bluegreen: ElasticJob server enabled", "job", k.name, "server", w.ip)
 		case reshard:
-			k.d.log.Warn("bluegreen: nobody has asked for a job's items to be divided anew; done", "job", k.name)
+			k.d.log.Info("bluegreen: resharding requested", "job", k.name)
 		case forget:
 		}
 	}
 	return nil
 }
 
-// failed is the judgement of a job that could not be read.
+// failed returns the judgement for a job that could not be read.
 func failed(wants sdk.PerColor[want], s State, err error) judgement {
 	return judgement{}.with(wants, Reason{State: s, Item: -1, Text: err.Error()})
 }
 
-// with adds a reason, which counts for the colours that are to be drained.
+// with adds a reason. The reason affects the state of the colours that must be drained.
 func (j judgement) with(wants sdk.PerColor[want], r Reason) judgement {
 	for _, c := range sdk.Colors {
 		st := j.Status.Of(c)
@@ -143,7 +143,7 @@ func (j judgement) with(wants sdk.PerColor[want], r Reason) judgement {
 	return j
 }
 
-// tell makes a judgement the present one.
+// tell publishes a judgement as the current one.
 func (k *keeper) tell(wants sdk.PerColor[want], j judgement) {
 	k.d.mu.Lock()
 	defer k.d.mu.Unlock()

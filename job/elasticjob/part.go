@@ -8,22 +8,26 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// follower is a client whose colour is followed.
+// follower is the client of one colour. The Drainer controls the servers of this colour.
 type follower struct {
 	d      *Drainer
 	client *sdk.Client
-	cancel func() // the subscription
+	cancel func() // ends the subscription
 }
 
 var _ sdk.Worker = (*follower)(nil)
 
-// errTwice is returned by Follow for a second client of a colour.
-var errTwice = errors.New("is followed already")
+var (
+	// errTwice reports that Follow was called with a second client of the same colour.
+	errTwice = errors.New("is followed already")
+	// errClosed reports that Follow was called on a closed Drainer.
+	errClosed = errors.New("the Drainer is closed")
+)
 
-// Follow makes the servers of the client's colour follow its rules, until the client
-// is shut down; they stay as they are then. It adds the jobs to the client's report.
-// The client stands for the whole colour of its service, so there is one for each,
-// and both are of the same service.
+// Follow makes the servers of the client's colour follow the rules of the client, until the client
+// is shut down. The servers then keep their state. Follow also adds the jobs to the client's agent
+// report. The client represents all processes of its colour. Use one client for each colour, both
+// of the same service.
 func (d *Drainer) Follow(client *sdk.Client) error {
 	id := client.Identity()
 	if id.Color == sdk.Neutral {
@@ -45,6 +49,10 @@ func (d *Drainer) Follow(client *sdk.Client) error {
 	d.mu.Lock()
 	f.cancel = cancel
 	d.mu.Unlock()
+	if d.ctx.Err() != nil { // Close may have looked for the subscription before it was there
+		d.unfollow(f)
+		return fmt.Errorf("elasticjob: follow %s: %w", id.Service, errClosed)
+	}
 	client.AddPart(sdk.KindJob, f)
 	client.OnShutdown(sdk.StopClients, "elasticjob", func(context.Context) error { // after the last report
 		d.unfollow(f)
@@ -53,7 +61,7 @@ func (d *Drainer) Follow(client *sdk.Client) error {
 	return nil
 }
 
-// unfollow lets a colour be as it is.
+// unfollow stops controlling the servers of a colour.
 func (d *Drainer) unfollow(f *follower) {
 	if f == nil {
 		return
@@ -70,7 +78,7 @@ func (d *Drainer) unfollow(f *follower) {
 	}
 }
 
-// wants is what the rules say now.
+// wants returns the current requirements of the rules for both colours.
 func (d *Drainer) wants() (w sdk.PerColor[want]) {
 	d.mu.Lock()
 	follows := d.follows
@@ -83,8 +91,8 @@ func (d *Drainer) wants() (w sdk.PerColor[want]) {
 	return w
 }
 
-// want is what the rules say of the client's colour. As long as none were read,
-// nothing is known, and everything stays as it is.
+// want returns the requirements of the rules for the client's colour. Until rules have been read,
+// Known is false and the servers keep their state.
 func (f *follower) want() want {
 	rules, id := f.client.Rules(), f.client.Identity()
 	if o := rules.Origin(); o != sdk.FromSource && o != sdk.FromFile {
@@ -139,13 +147,13 @@ func (f *follower) Work(*sdk.Channel) (all []sdk.Work) {
 			Starts: st.Starts, Revision: k.wants.Of(color).Revision, State: st.State.String(),
 		})
 	}
-	if n := d.past.Of(color); n > 0 { // so that the sum never goes back
+	if n := d.past.Of(color); n > 0 { // so that the sum of the starts never decreases
 		all = append(all, sdk.Work{Name: "deleted jobs", Drained: true, Starts: n, Revision: f.want().Revision})
 	}
 	return all
 }
 
-// Status returns what is known now.
+// Status returns the last known status of all jobs.
 func (d *Drainer) Status() Status {
 	d.mu.Lock()
 	defer d.mu.Unlock()

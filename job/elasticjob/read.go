@@ -10,14 +10,14 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// readers bounds how many nodes of a job are read at the same time.
+// readers limits how many nodes of a job are read at the same time.
 const readers = 8
 
-// job reads all that is known of a job. With watch, what may start something wakes
-// the reader: a server whose status changes, an instance that joins.
+// job reads the state of a job. With watch, it sets watches on all changes that may start a run: a
+// changed status of a server, or an instance that joins.
 //
-// The instances come last: if a mark is gone because its instance is, the instance
-// is seen to be gone as well.
+// It reads the instances last. If a mark is gone because its instance is gone, the snapshot
+// therefore does not contain the instance either.
 func (t *tree) job(name string, watch bool) (*snapshot, error) {
 	s := &snapshot{Servers: map[string]server{}, Instances: map[string]instance{}, Items: map[int]item{}, Records: map[string]record{}}
 	base := t.root + "/" + name
@@ -38,8 +38,8 @@ func (t *tree) job(name string, watch bool) (*snapshot, error) {
 	return s, t.readLateServers(s, base+"/servers", watch)
 }
 
-// watchNew notices when the first server of a job joins: what is not there yet cannot
-// be watched itself.
+// watchNew detects when the first server of a job joins. A node that does not exist yet cannot be
+// watched itself.
 func (t *tree) watchNew(base string, watch bool) error {
 	if !watch {
 		return nil
@@ -48,7 +48,7 @@ func (t *tree) watchNew(base string, watch bool) error {
 	return err
 }
 
-// together calls f with each number below n, some at the same time.
+// together calls f for 0 to n-1, up to readers calls at the same time.
 func together(n int, f func(i int) error) error {
 	errs := make([]error, n)
 	slots := make(chan struct{}, readers)
@@ -63,13 +63,13 @@ func together(n int, f func(i int) error) error {
 	wg.Wait()
 	for _, err := range errs {
 		if err != nil {
-			return err // the others say the same
+			return err // the other errors have the same cause
 		}
 	}
 	return nil
 }
 
-// below calls f for each name below a node.
+// below calls f for the name of each child of a node.
 func (t *tree) below(path string, watch bool, f func(name string) error) error {
 	names, _, err := t.children(path, watch)
 	if err != nil {
@@ -96,8 +96,8 @@ func (t *tree) readServer(path string, watch bool) (srv server, ok bool, err err
 	return server{Status: text, Version: stat.Version, Born: stat.Czxid, At: stat.Mzxid}, ok, err
 }
 
-// readLateServers reads those that have come since the servers were listed: nothing
-// else would tell of them, once their instances are seen.
+// readLateServers reads the servers that have joined since the servers were listed. Once their
+// instances are known, no watch would report them.
 func (t *tree) readLateServers(s *snapshot, path string, watch bool) error {
 	for _, i := range s.Instances {
 		if _, there := s.Servers[i.IP]; there || i.IP == "" {
@@ -120,7 +120,7 @@ func (t *tree) readRecords(s *snapshot, path string) error {
 		text, stat, ok, err := t.get(path+"/"+ip, false)
 		if ok {
 			var r recordText
-			_ = json.Unmarshal([]byte(text), &r) // one that cannot be read is about no server
+			_ = json.Unmarshal([]byte(text), &r) // an unreadable record matches no server
 			mu.Lock()
 			defer mu.Unlock()
 			s.Records[ip] = record{Server: r.Server, At: stat.Mzxid}
@@ -144,7 +144,7 @@ func (t *tree) readLeader(s *snapshot, path string) (err error) {
 	if s.Leader, _, _, err = t.get(path+"/election/instance", false); err != nil {
 		return err
 	}
-	flags, _, err := t.children(path+"/sharding", false) // necessary, or processing
+	flags, _, err := t.children(path+"/sharding", false) // "necessary" or "processing"
 	s.Resharding = len(flags) > 0
 	return err
 }
@@ -154,7 +154,7 @@ func (t *tree) readItems(s *snapshot, path string) error {
 	return t.below(path, false, func(name string) error {
 		n, err := strconv.Atoi(name)
 		if err != nil {
-			return nil // no item
+			return nil // not an item
 		}
 		i, err := t.readItem(path + "/" + name)
 		mu.Lock()
@@ -181,7 +181,7 @@ func (t *tree) readItem(path string) (i item, err error) {
 			return i, err
 		}
 		switch {
-		case !ok: // gone since
+		case !ok: // deleted in the meantime
 		case kind == "instance":
 			i.Owner = text
 		default:
@@ -208,7 +208,7 @@ func (t *tree) readInstances(s *snapshot, path string, watch bool) error {
 	})
 }
 
-// serverIP finds the address that an instance gives for itself; "" if it gives none.
+// serverIP returns the address in the data of an instance, or "" if there is none.
 func serverIP(text string) string {
 	for line := range strings.Lines(text) {
 		if ip, found := strings.CutPrefix(strings.TrimSpace(line), "serverIp: "); found {
@@ -220,7 +220,7 @@ func serverIP(text string) string {
 	return ""
 }
 
-// jobs lists the namespace.
+// jobs lists the jobs of the namespace.
 func (t *tree) jobs() ([]string, error) {
 	if _, _, err := t.Get(t.root); err != nil {
 		return nil, err
@@ -232,7 +232,7 @@ func (t *tree) jobs() ([]string, error) {
 // errNoNamespace is returned by Open for a namespace that does not exist.
 var errNoNamespace = errors.New("there is no such namespace")
 
-// namespaces lists what else is there, for an error message.
+// namespaces lists the existing namespaces for an error message.
 func (t *tree) namespaces() string {
 	names, _, _ := t.Children("/")
 	var all []string

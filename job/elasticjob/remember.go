@@ -8,8 +8,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// remember works out what has happened since the last look, given the servers that
-// are not as wanted yet.
+// remember updates the history with the changes since the last check. open lists the servers that
+// are not in the required state yet.
 func (r *review) remember(open sdk.PerColor[[]Reason]) {
 	r.next.first, r.next.gone = map[int64]time.Time{}, map[string]time.Time{}
 	busy := sdk.PerColor[bool]{}
@@ -49,8 +49,8 @@ func firstOf(before, now time.Time) time.Time {
 	return before
 }
 
-// note remembers since when a mark is there and its instance is not, and counts the
-// runs that are new.
+// note records when a mark was first seen and when its instance was first missing. It counts a new
+// run.
 func (r *review) note(m mark) {
 	first, known := r.before.first[m.At]
 	if !known {
@@ -65,10 +65,9 @@ func (r *review) note(m mark) {
 	}
 }
 
-// mayHaveStarted reports whether an item may have begun and ended on the colour since
-// the last look: a server was enabled for a moment, as each start does it, and
-// something has happened to an item of its. Without the former, only the items'
-// division has changed.
+// mayHaveStarted reports whether an item may have started and ended on the colour since the last
+// check. This is the case if a server was enabled for a moment, as at each start, and one of its
+// items has changed. If no server was enabled, the items were only assigned again.
 func (r *review) mayHaveStarted(c sdk.Color) bool {
 	last := r.before.last
 	if last == nil {
@@ -88,8 +87,8 @@ func (r *review) mayHaveStarted(c sdk.Color) bool {
 	return false
 }
 
-// wasOpen reports whether a process at the address could start something since the
-// last look: its server is enabled, or was.
+// wasOpen reports whether a process at the address could start a run since the last check, because
+// its server is or was enabled.
 func (r *review) wasOpen(ip string) bool {
 	last := r.before.last
 	was, before := last.Servers[ip]
@@ -100,9 +99,8 @@ func (r *review) wasOpen(ip string) bool {
 	return now && !is.disabled() || before && !was.disabled() || now && before && is != was
 }
 
-// rememberCuts finds the runs whose marks went with their instance's session, and
-// forgets those that are over: the server was started again, or any run is over by
-// now.
+// rememberCuts records runs that lost their marks together with the session of their instance. It
+// drops those that must have ended: their server has started again, or RunLimit has passed.
 func (r *review) rememberCuts() {
 	for _, run := range r.before.cut {
 		ip, _ := r.s.address(run.node)
@@ -122,16 +120,16 @@ func (r *review) rememberCuts() {
 	}
 }
 
-// restarted reports whether a server that is to be disabled is not: every start
-// enables it.
+// restarted reports whether a server that must be disabled is enabled. Every start of a process
+// enables its server.
 func (r *review) restarted(ip string) bool {
 	srv, there := r.s.Servers[ip]
 	return there && !srv.disabled()
 }
 
-// wasCut reports whether a mark of the last look is gone because its instance has
-// lost its session. A run that has ended leaves the instance as it was; a lasting
-// mark of an instance that was gone before was cleared by somebody.
+// wasCut reports whether a mark of the last check is gone because its instance has lost its
+// session. When a run ends normally, the instance is unchanged. A lasting mark of an instance that
+// was already gone must have been cleared by an operator.
 func (r *review) wasCut(m mark) bool {
 	if _, still := r.next.first[m.At]; still {
 		return false
@@ -145,10 +143,10 @@ func (r *review) wasCut(m mark) bool {
 	return there && (!remains || is.Born != was.Born) || !there && !m.Lasting
 }
 
-// unspread reports whether items belong to servers that are disabled, and nobody has
-// asked for them to be divided anew.
+// unspread reports whether items are assigned to disabled servers and no resharding has been
+// requested.
 func (r *review) unspread() bool {
-	if r.s.Resharding || r.s.Config == nil || r.s.Config.StaticSharding || !r.s.servedBeside(r.cfg, r.wants) {
+	if !r.mayReshard() || !r.s.servedBeside(r.cfg, r.wants) {
 		return false
 	}
 	return slices.ContainsFunc(slices.Collect(maps.Values(r.s.Items)), func(i item) bool {
@@ -157,13 +155,24 @@ func (r *review) unspread() bool {
 	})
 }
 
-// askAfter is how long it takes at most until an ElasticJob server asks for the items
-// to be divided anew, if it does.
+// mayReshard reports whether the job allows resharding and none has been requested.
+func (r *review) mayReshard() bool {
+	return !r.s.Resharding && r.s.Config != nil && !r.s.Config.StaticSharding
+}
+
+// askAfter is the maximum time until an ElasticJob server requests resharding itself.
 const askAfter = 3 * time.Second
 
-// needsResharding reports whether to ask for that. A leader that is disabled leaves
-// its office, and the others ask only if they are the leader: if they have looked
-// before it was gone, nobody does, and the items run nowhere for minutes.
-func (r *review) needsResharding() bool {
-	return !r.next.unspread.IsZero() && r.at.Sub(r.next.unspread) >= askAfter
+// needsResharding reports whether this program must request resharding. When the leader is
+// disabled, it gives up its role. The other servers request resharding only if they are the leader.
+// If all of them have checked this before the old leader was gone, no server makes the request, and
+// the items run nowhere for minutes.
+//
+// An enabled server gets items only by resharding. During a change of the leader, no server
+// requests it, so this program requests it for each server that it enables.
+func (r *review) needsResharding(writes []write) bool {
+	if !r.next.unspread.IsZero() && r.at.Sub(r.next.unspread) >= askAfter {
+		return true
+	}
+	return r.mayReshard() && slices.ContainsFunc(writes, func(w write) bool { return w.do == enable })
 }

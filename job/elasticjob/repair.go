@@ -10,13 +10,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrLive is returned by [Drainer.Clear] for an item whose instance is there.
+// ErrLive is returned by [Drainer.Clear] if the instance that runs the item still exists.
 var ErrLive = errors.New("the instance that runs it is there")
 
-// Clear removes the marks that an instance has left behind which is gone: the item
-// counts as not running from then on, and ElasticJob may start it elsewhere. It is
-// for a job that is [Stuck] or [Unknown] on it, once somebody has made sure that the
-// process is dead. The error wraps [ErrLive] if it is not gone.
+// Clear removes the marks that a dead instance has left on an item. The item then counts as not
+// running, and ElasticJob may start it on another server. Use Clear for a job that is [Stuck] or
+// [Unknown] because of this item, after you have made sure that the process is dead. If the
+// instance still exists, the error wraps [ErrLive].
 func (d *Drainer) Clear(job string, item int) error {
 	s, err := d.tree.job(job, false)
 	if err != nil {
@@ -41,16 +41,16 @@ func (d *Drainer) Clear(job string, item int) error {
 	return nil
 }
 
-// Release enables every server again that a drainer has disabled in the namespace,
-// and forgets them. No drainer should run: it would disable them again. It returns
-// how many there were, also beside an error.
+// Release enables all servers of the namespace that a [Drainer] has disabled, and deletes the
+// records. Stop all Drainers first: they would disable the servers again. Release returns the
+// number of enabled servers, even if it also returns an error.
 func Release(ctx context.Context, cfg Config) (n int, err error) {
 	full, err := cfg.withDefaults()
 	if err != nil {
 		return 0, err
 	}
 	everybody := *full
-	everybody.ColorOf = func(string) sdk.Color { return sdk.Blue } // whoever's they were
+	everybody.ColorOf = func(string) sdk.Color { return sdk.Blue } // regardless of the servers' colours
 	t := newTree(full, func(string) {})
 	l, err := dialTree(ctx, full, t)
 	if err != nil {

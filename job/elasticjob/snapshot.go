@@ -10,28 +10,29 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// snapshot is what ZooKeeper says of one job at one look. Servers are named by their
-// address, instances by their id, which is "address@-@process".
+// snapshot is the state of one job in ZooKeeper at one check. The keys of Servers are addresses;
+// those of Instances are IDs of the form "address@-@process".
 type snapshot struct {
-	Config     *jobConfig // nil: there is none
-	BadConfig  string     // why it cannot be read
+	Config     *jobConfig // nil if there is none
+	BadConfig  string     // why the configuration cannot be read
 	Servers    map[string]server
 	Instances  map[string]instance
-	Leader     string // the instance that divides the items, "" for none
-	Resharding bool   // the items are to be divided anew, or being so
+	Leader     string // the instance that assigns the items, or ""
+	Resharding bool   // resharding was requested or is in progress
 	Items      map[int]item
 	Records    map[string]record // servers that this program has disabled
 }
 
-// server is what the job knows of an address.
+// server is the node of a server in a job.
 type server struct {
 	Status  string
 	Version int32 // of the status
-	Born    int64 // the change that made the node
-	At      int64 // the change that wrote the status
+	Born    int64 // zxid that created the node
+	At      int64 // zxid that wrote the status
 }
 
-// disabled is how ElasticJob reads it: every other text is a server that works.
+// disabled reports whether ElasticJob treats the server as disabled. It treats every other text as
+// enabled.
 func (s server) disabled() bool { return s.Status == statusDisabled }
 
 const (
@@ -39,52 +40,51 @@ const (
 	statusDisabled = "DISABLED"
 )
 
-// instance is a process that has joined the job and not left it.
+// instance is a process that is registered for the job.
 type instance struct {
-	IP   string // "" if nobody can tell
+	IP   string // "" if unknown
 	Born int64
 }
 
-// item is one part of the job.
+// item is one sharding item of the job.
 type item struct {
-	Owner   string // the instance that is to run it
+	Owner   string // the instance to which the item is assigned
 	Marks   []mark
-	Changes int32 // how often something was made or removed below it
+	Changes int32 // number of children created or deleted
 }
 
-// mark is a note of an instance that it runs an item, or is about to.
+// mark is a node by which an instance declares that it runs an item, or is about to.
 type mark struct {
 	Kind    string
 	By      string // the instance; "" before ElasticJob 3.0.2
-	At      int64  // identifies the mark: the change that wrote it
-	Lasting bool   // it outlives the instance's session
+	At      int64  // zxid that wrote the mark, which identifies it
+	Lasting bool   // the mark remains after the end of the instance's session
 }
 
 // The kinds of marks, which are the names of their nodes.
 const (
 	running     = "running"
 	failover    = "failover"    // taken over after a crash
-	failovering = "failovering" // the same, and lasting
+	failovering = "failovering" // the same, as a lasting mark
 )
 
-// record is the note of this program that it has disabled a server.
+// record is this program's record that it has disabled a server.
 type record struct {
-	Server int64 // which node that was: its Born
-	At     int64 // the change that disabled it: the server's At, as long as nobody else writes
+	Server int64 // Born of the server's node
+	At     int64 // zxid that disabled the server; equal to the server's At until another program writes it
 }
 
-// jobConfig is what matters here of a job's configuration. What is missing is
-// false, as ElasticJob reads it.
+// jobConfig contains the relevant settings of a job. Missing settings are false, as in ElasticJob.
 type jobConfig struct {
 	MonitorExecution bool   `yaml:"monitorExecution"`
 	Failover         bool   `yaml:"failover"`
-	Disabled         bool   `yaml:"disabled"` // its servers start disabled
+	Disabled         bool   `yaml:"disabled"` // new servers start disabled
 	StaticSharding   bool   `yaml:"staticSharding"`
 	Strategy         string `yaml:"jobShardingStrategyType"`
 }
 
 func parseConfig(text string) (c *jobConfig, err error) {
-	defer func() { // the reader has panics for odd input
+	defer func() { // the YAML parser panics on some invalid input
 		if p := recover(); p != nil {
 			c, err = nil, fmt.Errorf("config: %v", p)
 		}
@@ -96,7 +96,7 @@ func parseConfig(text string) (c *jobConfig, err error) {
 	return c, nil
 }
 
-// addressOf reads the address in an instance's id. ElasticJob knows only IPv4.
+// addressOf returns the address in the ID of an instance. ElasticJob supports only IPv4.
 func addressOf(id string) (ip string, ok bool) {
 	ip, _, found := strings.Cut(id, "@-@")
 	if !found {
@@ -106,7 +106,7 @@ func addressOf(id string) (ip string, ok bool) {
 	return ip, err == nil && a.Is4()
 }
 
-// address is that of an instance by its id, which may be gone.
+// address returns the address of an instance. The instance need not exist any more.
 func (s *snapshot) address(id string) (ip string, ok bool) {
 	if i, there := s.Instances[id]; there && i.IP != "" {
 		return i.IP, true
@@ -114,10 +114,10 @@ func (s *snapshot) address(id string) (ip string, ok bool) {
 	return addressOf(id)
 }
 
-// live reports whether a process at the address has joined.
+// live reports whether an instance at the address is registered.
 func (s *snapshot) live(ip string) bool { return s.joined(ip, 0) }
 
-// joined reports whether a process at the address has joined after a change.
+// joined reports whether an instance at the address has registered after the given zxid.
 func (s *snapshot) joined(ip string, after int64) bool {
 	for _, i := range s.Instances {
 		if i.IP == ip && i.Born > after {

@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-// realConfig is what ElasticJob 3.0.4 writes, and an extension of some.
+// realConfig is a configuration as ElasticJob 3.0.4 writes it, with an extension.
 const realConfig = `cron: 0/4 * * * * ?
 description: ''
 disabled: true

@@ -9,17 +9,17 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// State says how far a job is drained from a colour.
+// State is how far a job is drained from a colour.
 type State uint8
 
-// The states. Of several that hold at the same time, the last one is told.
+// The states. If several apply, the status shows the last one in this list.
 const (
-	Active   State = iota // the colour is at full: its servers run the job
+	Active   State = iota // the colour is at stage full: its servers run the job
 	Drained               // nothing runs, and nothing will start
-	Draining              // something runs or may start, and this will end by itself
-	Held                  // a server is not disabled, because no other one would run the job
-	Unknown               // ZooKeeper does not tell whether something runs
-	Stuck                 // something is in the way that does not end by itself
+	Draining              // something runs or may start; this ends without intervention
+	Held                  // a server is not disabled, because no other server would run the job
+	Unknown               // ZooKeeper does not show whether something runs
+	Stuck                 // the drain cannot finish without intervention
 )
 
 var stateNames = [...]string{"active", "drained", "draining", "held", "unknown", "stuck"}
@@ -32,44 +32,45 @@ func (s State) String() string {
 	return fmt.Sprintf("state(%d)", uint8(s))
 }
 
-// MarshalText writes the state's name.
+// MarshalText returns the state's name.
 func (s State) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// Status is what a [Drainer] knows.
+// Status is the last known state of all jobs.
 type Status struct {
-	// Err says why nothing newer is known: ZooKeeper does not answer, or the namespace
-	// is gone.
+	// Err is the reason why the status is outdated: ZooKeeper is unreachable, or the namespace
+	// cannot be read.
 	Err  error
-	Jobs []JobStatus // by job, blue first; only colours that are followed
+	Jobs []JobStatus // sorted by job, blue first; only colours with a client
 }
 
-// JobStatus is one job for one colour.
+// JobStatus is the state of one job for one colour.
 type JobStatus struct {
 	Job     string    `json:"job"`
 	Color   sdk.Color `json:"color"`
 	State   State     `json:"state"`
-	Running int       `json:"running"` // items
-	// Starts counts the items that were seen to run on the colour. It grows only while
-	// a colour is drained: nobody looks otherwise.
+	Running int       `json:"running"` // number of running items
+	// Starts counts the items that were seen running on the colour. It grows only while a colour is
+	// drained, because jobs are not checked otherwise.
 	Starts int64 `json:"starts"`
-	// Reasons say why it is not as the rules want it, the worst first.
+	// Reasons explain why the job is not in the state that the rules require, the most severe
+	// first.
 	Reasons []Reason `json:"reasons,omitempty"`
-	// Warnings say what a drain of the job cannot promise.
+	// Warnings name limits of the guarantees that a drain of the job gives.
 	Warnings []string `json:"warnings,omitempty"`
 
-	taken int // items that are taken over and do not run yet
+	taken int // items that are being taken over and do not run yet
 }
 
-// Reason is one thing that keeps a job from being drained.
+// Reason is one cause that prevents a job from being drained.
 type Reason struct {
-	State State     `json:"state"`          // what it makes of the job
-	Item  int       `json:"item"`           // -1 if it is about no single one
+	State State     `json:"state"`          // the state that results from it
+	Item  int       `json:"item"`           // -1 if it concerns no particular item
 	Node  string    `json:"node,omitempty"` // address, or address@-@process
 	Text  string    `json:"text"`
-	Since time.Time `json:"since,omitzero"` // as this program saw it
+	Since time.Time `json:"since,omitzero"` // when this program first saw it
 }
 
-// String is one line: where, what, since when.
+// String returns one line with item, server, text and time.
 func (r Reason) String() string {
 	var b strings.Builder
 	if r.Item >= 0 {
@@ -85,7 +86,7 @@ func (r Reason) String() string {
 	return b.String()
 }
 
-// String is one line: the job, its state and why.
+// String returns one line with the job, its state and the reasons.
 func (s JobStatus) String() string {
 	reasons := make([]string, len(s.Reasons))
 	for i, r := range s.Reasons {
@@ -98,7 +99,7 @@ func (s JobStatus) String() string {
 	return text
 }
 
-// equal reports whether two say the same.
+// equal reports whether two statuses have the same content.
 func (s JobStatus) equal(o JobStatus) bool {
 	return s.State == o.State && s.Running == o.Running && s.taken == o.taken && s.Starts == o.Starts &&
 		slices.Equal(s.Reasons, o.Reasons) && slices.Equal(s.Warnings, o.Warnings)

@@ -13,7 +13,7 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// conn is what is needed of a client of ZooKeeper; [zk.Conn] is one.
+// conn contains the methods of [zk.Conn] that this package uses.
 type conn interface {
 	Children(path string) ([]string, *zk.Stat, error)
 	ChildrenW(path string) ([]string, *zk.Stat, <-chan zk.Event, error)
@@ -22,31 +22,30 @@ type conn interface {
 	Multi(ops ...any) ([]zk.MultiResponse, error)
 }
 
-// recordsRoot is the node that the records of this program are below. It is beside
-// the namespaces: ElasticJob and its console take every node in theirs for a job.
+// recordsRoot is the parent node of this program's records. It is outside the namespaces, because
+// ElasticJob and its console treat every node in a namespace as a job.
 const recordsRoot = "/bluegreen-elasticjob"
 
-// tree reads and writes the jobs of a namespace. Its methods may be called
-// concurrently.
+// tree reads and writes the jobs of a namespace. Its methods may be called concurrently.
 type tree struct {
 	conn
-	root string // of the jobs
+	root string // parent node of the jobs
 	acl  []zk.ACL
-	wake func(job string) // something has changed about it; "" for all of them
+	wake func(job string) // called after a change of a job; "" stands for all jobs
 
 	mu      sync.Mutex
-	watched map[string]bool // kind and path of the watches that are set
+	watched map[string]bool // active watches, by kind and path
 }
 
 func newTree(cfg *Config, wake func(job string)) *tree {
 	t := &tree{root: "/" + cfg.Namespace, acl: zk.WorldACL(zk.PermAll), wake: wake, watched: map[string]bool{}}
 	if cfg.Digest != "" {
-		t.acl = zk.AuthACL(zk.PermAll) // as the Java programs do it then
+		t.acl = zk.AuthACL(zk.PermAll) // as the Java programs do if they have a digest
 	}
 	return t
 }
 
-// event takes what the client says. It runs on the client's goroutine.
+// event handles an event of the ZooKeeper client, on the goroutine of the client.
 func (t *tree) event(e zk.Event) {
 	if e.Path == "" {
 		if e.State == zk.StateHasSession {
@@ -62,8 +61,8 @@ func (t *tree) event(e zk.Event) {
 	t.wake(job)
 }
 
-// arm reports whether a watch has to be set. The client keeps each one that it is
-// asked for until it fires, so there must be no second.
+// arm reports whether a watch must be set. The client keeps each watch until it fires, so a node
+// must not get a second one.
 func (t *tree) arm(watch bool, key string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -80,7 +79,7 @@ func (t *tree) disarm(key string) {
 	delete(t.watched, key)
 }
 
-// children lists the names below a node; there are none if it does not exist.
+// children returns the names of a node's children. A node that does not exist has none.
 func (t *tree) children(path string, watch bool) (names []string, stat zk.Stat, err error) {
 	var s *zk.Stat
 	if key := "children " + path; t.arm(watch, key) {
@@ -121,7 +120,7 @@ func unlessMissing(path string, err error) error {
 	return fmt.Errorf("read %s: %w", path, err)
 }
 
-// recordText is what a record holds, for people as well.
+// recordText is the content of a record. At and By are for operators.
 type recordText struct {
 	Server int64  `json:"server"`
 	At     string `json:"at"`
@@ -130,8 +129,8 @@ type recordText struct {
 
 func (t *tree) records(job string) string { return recordsRoot + t.root + "/" + job }
 
-// apply writes one thing as a whole or not at all. A server is changed only if it is
-// as it was seen, and what this program has disabled is recorded in the same step.
+// apply performs a write in one transaction. It changes a server only if its status has not changed
+// since it was read. A disabled server is recorded in the same transaction.
 func (t *tree) apply(job string, w write) error {
 	path := t.records(job) + "/" + w.ip
 	set := func(status string) any {
@@ -165,12 +164,12 @@ func (t *tree) apply(job string, w write) error {
 }
 
 func recordData(s server) []byte {
-	host, _ := os.Hostname() // it is for people
+	host, _ := os.Hostname() // the host is only for operators
 	text, _ := json.Marshal(recordText{Server: s.Born, At: time.Now().UTC().Format(time.RFC3339), By: host + ":" + strconv.Itoa(os.Getpid())})
 	return text
 }
 
-// makeRecords makes the node that a job's records are below.
+// makeRecords creates the parent node of a job's records.
 func (t *tree) makeRecords(job string) error {
 	parts := strings.Split(t.records(job), "/")
 	for n := 2; n <= len(parts); n++ {
@@ -182,12 +181,12 @@ func (t *tree) makeRecords(job string) error {
 	return nil
 }
 
-// conflict reports whether something was not written because others were faster.
+// conflict reports whether a write failed because another program has changed the nodes.
 func conflict(err error) bool {
 	return errors.Is(err, zk.ErrBadVersion) || errors.Is(err, zk.ErrNoNode) || errors.Is(err, zk.ErrNodeExists)
 }
 
-// refused reports whether ZooKeeper has answered, and it is no use to ask again.
+// refused reports whether ZooKeeper has rejected a request in a way that a retry cannot solve.
 func refused(err error) bool {
 	return errors.Is(err, zk.ErrNoAuth) || errors.Is(err, zk.ErrAuthFailed) || errors.Is(err, zk.ErrInvalidACL)
 }

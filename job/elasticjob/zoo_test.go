@@ -10,20 +10,20 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// zoo is a ZooKeeper in memory, as far as it matters here. Its clients share its
-// events.
+// zoo is an in-memory ZooKeeper with the features that this package needs. Only the newest client
+// gets events.
 type zoo struct {
 	mu      sync.Mutex
 	nodes   map[string]*znode
 	zxid    int64
 	watches map[string]bool
 	event   func(zk.Event)
-	fault   error         // of every call
+	fault   error         // returned by every call
 	hang    chan struct{} // every call waits until it is closed
 	reads   int
-	doubled int               // watches that were set a second time: the client never forgets the first
+	doubled int               // watches that were set twice; the real client would keep both
 	reading func(path string) // called before each read
-	writing func()            // called before the next write, once
+	writing func()            // called once, before the next write
 }
 
 type znode struct {
@@ -35,7 +35,7 @@ func newZoo() *zoo {
 	return &zoo{nodes: map[string]*znode{"/": {}}, watches: map[string]bool{}, event: func(zk.Event) {}, reading: func(string) {}}
 }
 
-// call begins a call; it is the fault that is set.
+// call starts a call and returns the configured fault.
 func (z *zoo) call() error {
 	z.mu.Lock()
 	hang, fault := z.hang, z.fault
@@ -74,7 +74,7 @@ func (z *zoo) ChildrenW(p string) ([]string, *zk.Stat, <-chan zk.Event, error) {
 	return z.children(p, true)
 }
 
-// connect makes a new client the present one.
+// connect replaces the current client.
 func (z *zoo) connect(event func(zk.Event)) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
@@ -216,7 +216,7 @@ func (z *zoo) apply(op any) ([]zk.Event, error) {
 	return nil, zk.ErrUnknown
 }
 
-// fires takes out the watches that an event is for.
+// fires removes the watches that match an event. It reports whether there were any.
 func (z *zoo) fires(e zk.Event) bool {
 	keys := []string{"children " + e.Path, "data " + e.Path}
 	switch e.Type {
@@ -234,8 +234,8 @@ func (z *zoo) fires(e zk.Event) bool {
 	return fired
 }
 
-// put writes a node as people and Java programs do, its parents included; a session
-// makes it an ephemeral one.
+// put writes a node and its missing parents, as operators and Java programs do. If session is not
+// 0, the node is ephemeral.
 func (z *zoo) put(p, data string, session int64) {
 	if dir := path.Dir(p); dir != "/" && !z.has(dir) {
 		z.put(dir, "", 0)
@@ -264,7 +264,7 @@ func (z *zoo) text(p string) string {
 
 func (z *zoo) remove(p string) { _, _ = z.Multi(&zk.DeleteRequest{Path: p, Version: -1}) }
 
-// removeAll removes a node with what is below.
+// removeAll removes a node and everything below it.
 func (z *zoo) removeAll(p string) {
 	z.mu.Lock()
 	names := slices.Sorted(maps.Keys(z.nodes))
@@ -276,15 +276,15 @@ func (z *zoo) removeAll(p string) {
 	}
 }
 
-// java is an instance of a job, and does to the tree what ElasticJob does.
+// java is an instance of a job. It changes the tree as ElasticJob does.
 type java struct {
 	z       *zoo
-	job     string // its path
+	job     string // path of its node
 	ip, id  string
 	session int64
 }
 
-// join is a start: it enables the server, whatever it was.
+// join starts an instance. This enables its server, whatever the previous status was.
 func (z *zoo) join(job, ip, pid string) *java {
 	z.mu.Lock()
 	session := z.zxid + 1
@@ -298,7 +298,7 @@ func (z *zoo) join(job, ip, pid string) *java {
 	return j
 }
 
-// begin marks an item as running; with failover the mark outlives the session.
+// begin marks an item as running. With failover, the mark remains after the end of the session.
 func (j *java) begin(item string, failover bool) {
 	session := j.session
 	if failover {
@@ -309,7 +309,7 @@ func (j *java) begin(item string, failover bool) {
 
 func (j *java) end(item string) { j.z.remove(j.job + "/sharding/" + item + "/running") }
 
-// die is the end of its session.
+// die ends the session of the instance.
 func (j *java) die() {
 	j.z.mu.Lock()
 	var gone []string

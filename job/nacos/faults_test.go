@@ -14,33 +14,15 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/soon"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-const patience = time.Minute
-
-// within polls until ok holds.
-func within(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.NewTimer(patience)
-	defer deadline.Stop()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline.C:
-			t.Fatalf("not within %v: %s", patience, what)
-		case <-tick.C:
-		}
-	}
-}
-
-// testContext is for all that a test asks: it may wait several times before.
+// testContext returns a context for all requests of a test.
 func testContext(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*eventually.Limit)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -48,7 +30,7 @@ func testContext(t testing.TB) context.Context {
 func TestServerWithoutCompareAndSet(t *testing.T) {
 	srv := devstack.RunT(t)
 	srv.Control("ConfigPublishRequest", func(devstack.Request) (bool, error) { return true, nil })
-	// It is to find a document to try it out on.
+	// The self-test of compare-and-set needs an existing document.
 	if err := srv.Publish(Group, nacos.SelfTestDataID, "x"); err != nil {
 		t.Fatal(err)
 	}
@@ -58,14 +40,15 @@ func TestServerWithoutCompareAndSet(t *testing.T) {
 	}
 }
 
-// A claim is one request, and a process has no more than atOnce of them under way.
+// TestClaimsAtOnce checks that a claim is one request, and that a process has at most atOnce
+// concurrent requests.
 func TestClaimsAtOnce(t *testing.T) {
 	srv := devstack.RunT(t)
 	c, ctx := open(t, testConfig(t, srv)), testContext(t)
 	if err := c.Publish(ctx, "first", "x", ""); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Members(ctx, "a while"); err != nil { // connects, for which nobody waits below
+	if _, err := c.Members(ctx, "a while"); err != nil { // connect now, so that the requests below need not wait for it
 		t.Fatal(err)
 	}
 	var requests, now, most atomic.Int32
@@ -93,7 +76,7 @@ func TestClaimsAtOnce(t *testing.T) {
 			}
 		})
 	}
-	within(t, "some are under way", func() bool { return now.Load() >= atOnce })
+	eventually.True(t, "some are under way", func() bool { return now.Load() >= atOnce })
 	if _, err := c.Members(ctx, "a while"); err != nil {
 		t.Error(err)
 	}
@@ -107,25 +90,23 @@ func TestClaimsAtOnce(t *testing.T) {
 func TestServerAway(t *testing.T) {
 	srv := devstack.RunT(t)
 	srv.Refuse(true)
-	var c *Coordinator
+	c := open(t, testConfig(t, srv))
 	var told atomic.Int32
-	soon.Within(t, time.Second, "a beginning without a server", func() {
-		c = open(t, testConfig(t, srv))
-		if _, err := c.WatchMembers("settle", func() { told.Add(1) }); err != nil {
-			t.Fatal(err)
-		}
-	})
-	soon.Within(t, 2*time.Second, "a join that has a second", func() {
-		short, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		if _, err := c.Join(short, "settle", job.Member{ID: "a"}); err == nil || !strings.Contains(err.Error(), "join settle") {
-			t.Errorf("join = %v, want an error that says what failed", err)
-		}
-	})
+	if _, err := c.WatchMembers("settle", func() { told.Add(1) }); err != nil {
+		t.Fatal(err)
+	}
+	if _, connected := c.names.Ready(); connected {
+		t.Error("there is a connection before anything was asked")
+	}
+	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	if _, err := c.Join(short, "settle", job.Member{ID: "a"}); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "join settle") {
+		t.Errorf("join = %v, want %v and what failed", err, context.DeadlineExceeded)
+	}
 	srv.Refuse(false)
 	ctx := testContext(t)
-	within(t, "the watcher is told", func() bool { return told.Load() > 0 })
-	within(t, "it answers again", func() bool {
+	eventually.True(t, "the watcher is told", func() bool { return told.Load() > 0 })
+	eventually.True(t, "it answers again", func() bool {
 		members, err := c.Members(ctx, "settle")
 		return err == nil && len(members) == 0
 	})
@@ -137,7 +118,7 @@ func TestServerAway(t *testing.T) {
 	}
 }
 
-// A join that was given up, and comes through later, is taken back.
+// TestJoinGivenUp checks that a join is undone if it succeeds after its caller has given up.
 func TestJoinGivenUp(t *testing.T) {
 	srv := devstack.RunT(t)
 	c, ctx := open(t, testConfig(t, srv)), testContext(t)
@@ -159,20 +140,20 @@ func TestJoinGivenUp(t *testing.T) {
 		_, err := c.Join(short, "settle", job.Member{ID: "a"})
 		failed <- err
 	}()
-	within(t, "the request is there", func() bool { return joins.Load() > 0 })
+	eventually.True(t, "the request is there", func() bool { return joins.Load() > 0 })
 	cancel()
 	if err := <-failed; !errors.Is(err, context.Canceled) {
 		t.Errorf("join = %v, want %v", err, context.Canceled)
 	}
 	release()
-	within(t, "it has come and gone", func() bool {
+	eventually.True(t, "it has come and gone", func() bool {
 		seen := srv.Visible(Group, "settle")
 		return len(seen) > 1 && len(seen[len(seen)-1].Instances) == 0
 	})
 }
 
-// After a reconnect nacos-sdk-go registers once; a server that is just starting
-// refuses that, and the process would be on no list any more.
+// TestComesBackAfterRefusal covers a server that refuses requests while it starts. After a
+// reconnect, nacos-sdk-go registers only once, so the process would be missing from the list.
 func TestComesBackAfterRefusal(t *testing.T) {
 	srv := devstack.RunT(t)
 	c, ctx := open(t, testConfig(t, srv)), testContext(t)
@@ -186,15 +167,15 @@ func TestComesBackAfterRefusal(t *testing.T) {
 		return false, errors.New("the server is starting")
 	})
 	srv.DropConnections()
-	within(t, "nacos-sdk-go has given up", func() bool { return refused.Load() >= 3 })
+	eventually.True(t, "nacos-sdk-go has given up", func() bool { return refused.Load() >= 3 })
 	srv.Control("BatchInstanceRequest", nil)
-	within(t, "it is there again", func() bool {
+	eventually.True(t, "it is there again", func() bool {
 		members, err := c.Members(ctx, "settle")
 		return err == nil && len(members) == 1
 	})
 }
 
-// nacos-sdk-go may bring back who leaves while it reconnects.
+// TestStaysAway covers nacos-sdk-go registering a process again that leaves during a reconnect.
 func TestStaysAway(t *testing.T) {
 	srv := devstack.RunT(t)
 	c, ctx := open(t, testConfig(t, srv)), testContext(t)
@@ -214,7 +195,7 @@ func TestStaysAway(t *testing.T) {
 	if _, err := client.BatchRegisterInstance("settle", Group, []model.Instance{c.instance(&m)}); err != nil {
 		t.Fatal(err)
 	}
-	within(t, "it has left again", func() bool { return len(srv.Instances(Group, "settle")) == 0 })
+	eventually.True(t, "it has left again", func() bool { return len(srv.Instances(Group, "settle")) == 0 })
 }
 
 func TestClose(t *testing.T) {
@@ -233,7 +214,7 @@ func TestClose(t *testing.T) {
 			t.Errorf("close = %v", err)
 		}
 	}
-	within(t, "the others see it gone", func() bool {
+	eventually.True(t, "the others see it gone", func() bool {
 		members, err := other.Members(ctx, "settle")
 		return err == nil && len(members) == 0
 	})

@@ -10,35 +10,35 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
-	"github.com/bluegreen-go/bluegreen/internal/attempt"
-	"github.com/bluegreen-go/bluegreen/internal/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const (
-	// settled is how long after a write Nacos shows it for certain; a second is usual.
+	// settled is the time after which Nacos certainly shows a write. Usually it takes a second.
 	settled = 5 * time.Second
-	// repairPause is between two attempts to put a list right. One that does not help
-	// is of a process that a person has disabled at the console.
+	// repairPause is the time between two attempts to repair a list. If an attempt has no effect,
+	// an operator has disabled the instance in the Nacos console.
 	repairPause = time.Minute
 )
 
-// list is what this process has to do with one.
+// list is the state of one member list in this process.
 type list struct {
 	name string
-	turn attempt.Turn // of the writes
+	turn attempt.Turn // serializes the writes
 
 	// Guarded by the coordinator's mu.
-	joined   []*job.Member   // of this process; more than one in tests
-	ever     map[string]bool // their IDs, and those of who has left
-	calm     time.Time       // until then Nacos need not show what was written
+	joined   []*job.Member   // members of this process; more than one only in tests
+	ever     map[string]bool // IDs of all members of this process, including those that have left
+	calm     time.Time       // until then, Nacos may still show an older state
 	watchers map[int]func()
 	next     int
 }
 
-// list returns the one of that name; c.mu is held.
+// list returns the list with the given name and creates it if necessary. The caller holds c.mu.
 func (c *Coordinator) list(name string) *list {
 	l := c.lists[name]
 	if l == nil {
@@ -48,8 +48,8 @@ func (c *Coordinator) list(name string) *list {
 	return l
 }
 
-// Join implements [job.Coordinator]. The process comes back by itself after the
-// connection was lost. A coordinator that is closed has left all its lists.
+// Join implements [job.Coordinator]. After a lost connection, the process joins again
+// automatically. Closing the coordinator leaves all lists.
 func (c *Coordinator) Join(ctx context.Context, name string, m job.Member) (func(context.Context) error, error) {
 	if m.ID == "" {
 		return nil, fmt.Errorf("join %s: a member without an ID", name)
@@ -63,7 +63,7 @@ func (c *Coordinator) Join(ctx context.Context, name string, m job.Member) (func
 	c.mu.Unlock()
 	leave := func(ctx context.Context) error {
 		if c.ctx.Err() != nil {
-			return nil // the process went with the connection
+			return nil // closing the connection has removed the process
 		}
 		err := c.write(ctx, client, l, func() {
 			l.joined = slices.DeleteFunc(l.joined, func(other *job.Member) bool { return other == &m })
@@ -75,7 +75,7 @@ func (c *Coordinator) Join(ctx context.Context, name string, m job.Member) (func
 	}
 	err = c.write(ctx, client, l, func() { l.joined = append(l.joined, &m) })
 	if err != nil {
-		// It may be on the list all the same, and nobody would take it off.
+		// The process may be on the list in spite of the error. Remove it.
 		c.mu.Lock()
 		c.beside(func() { _ = leave(c.ctx) })
 		c.mu.Unlock()
@@ -84,8 +84,8 @@ func (c *Coordinator) Join(ctx context.Context, name string, m job.Member) (func
 	return leave, nil
 }
 
-// write changes who of this process is on the list, and tells the server. A write
-// that was given up still comes before the next one.
+// write changes the members of this process and sends them to the server. If the caller of an
+// earlier write has given up, that write still finishes first.
 func (c *Coordinator) write(ctx context.Context, client *naming.Client, l *list, change func()) error {
 	return l.turn.Run(ctx, func() error {
 		defer c.lookAgain(l)
@@ -109,7 +109,7 @@ func (c *Coordinator) write(ctx context.Context, client *naming.Client, l *list,
 	})
 }
 
-// lookAgain asks for the list a while after a write, for what repair does.
+// lookAgain reads the list some time after a write, so that repair can check it.
 func (c *Coordinator) lookAgain(l *list) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -123,7 +123,7 @@ func (c *Coordinator) lookAgain(l *list) {
 	})
 }
 
-// Members implements [job.Coordinator]. It asks the server each time.
+// Members implements [job.Coordinator]. It queries the server on each call.
 func (c *Coordinator) Members(ctx context.Context, name string) ([]job.Member, error) {
 	client, err := c.names.Get(ctx)
 	if err != nil {
@@ -138,9 +138,10 @@ func (c *Coordinator) Members(ctx context.Context, name string) ([]job.Member, e
 	return members, nil
 }
 
-// repair writes again if the list shows this process otherwise than it should. After
-// a reconnect nacos-sdk-go registers anew, once: it gives up where the server refuses,
-// as one does that is just starting, and it may bring back who is leaving meanwhile.
+// repair writes the members of this process again if the list differs from them. After a reconnect,
+// nacos-sdk-go registers the instances only once: it gives up if the server refuses, for example
+// because it is still starting. It may also register a process again that is leaving at the same
+// time.
 func (c *Coordinator) repair(client *naming.Client, name string, found []job.Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -161,7 +162,7 @@ func (c *Coordinator) repair(client *naming.Client, name string, found []job.Mem
 	c.beside(func() { _ = c.write(c.ctx, client, l, func() {}) })
 }
 
-// Jobs returns the names of the lists that somebody is on, sorted.
+// Jobs returns the names of the lists that have members, sorted.
 func (c *Coordinator) Jobs(ctx context.Context) ([]string, error) {
 	client, err := c.names.Get(ctx)
 	if err != nil {
@@ -171,7 +172,7 @@ func (c *Coordinator) Jobs(ctx context.Context) ([]string, error) {
 		names, err := client.Services(c.group)
 		var jobs []string
 		for i := 0; i < len(names) && err == nil; i++ {
-			// Nacos names a service for a while after its last instance has gone.
+			// Nacos lists a service for a while after its last instance has left.
 			var hosts []model.Instance
 			if hosts, err = client.Instances(c.group, names[i]); len(membersOf(hosts)) > 0 {
 				jobs = append(jobs, names[i])
@@ -198,11 +199,11 @@ const (
 
 const (
 	metadataLimit = 1024 // characters, keys and values together; Nacos refuses more
-	maxText       = 160  // bytes of what is for people only
+	maxText       = 160  // maximum bytes of a text that is only for operators
 )
 
-// instance is a member as Nacos has it. Its address means nothing, but two processes
-// of a host have different ones.
+// instance returns the Nacos instance of a member. Its address has no meaning, but differs between
+// the processes of a host.
 func (c *Coordinator) instance(m *job.Member) model.Instance {
 	metadata := map[string]string{
 		keyID: m.ID, keyVersion: short(m.Version), keyHost: short(m.Host), keyDefinition: m.Definition,
@@ -216,7 +217,7 @@ func (c *Coordinator) instance(m *job.Member) model.Instance {
 	return model.Instance{Ip: c.ip, Port: naming.Port(m.ID, 1), Weight: 1, Enable: true, Healthy: true, Ephemeral: true, Metadata: metadata}
 }
 
-// short cuts a long text.
+// short shortens a text to at most maxText bytes.
 func short(s string) string {
 	if len(s) <= maxText {
 		return s
@@ -224,13 +225,14 @@ func short(s string) string {
 	return strings.ToValidUTF8(s[:maxText-len("…")], "") + "…"
 }
 
-// membersOf reads a list. A process that has just reconnected can be there twice.
+// membersOf returns the members in a list of instances, sorted by ID. A process that has just
+// reconnected may be listed twice; it is returned once.
 func membersOf(hosts []model.Instance) []job.Member {
 	var members []job.Member
 	for _, h := range hosts {
 		color, err := sdk.ParseColor(h.Metadata[keyColor])
 		if h.Metadata[keyID] == "" || err != nil {
-			continue // not one of ours
+			continue // not an instance of this package
 		}
 		members = append(members, job.Member{
 			ID: h.Metadata[keyID], Color: color, Lane: h.Metadata[keyLane], Version: h.Metadata[keyVersion], Host: h.Metadata[keyHost], Definition: h.Metadata[keyDefinition],

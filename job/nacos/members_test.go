@@ -8,8 +8,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/coordtest"
-	"github.com/bluegreen-go/bluegreen/internal/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/test/coordtest"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -31,7 +31,8 @@ func TestGroup(t *testing.T) {
 	}
 }
 
-// Nothing is written to the group of the rules, though the configuration names it.
+// TestKeepsOutOfTheRules checks that the coordinator writes nothing to the group of the rules,
+// although the configuration names that group.
 func TestKeepsOutOfTheRules(t *testing.T) {
 	srv := devstack.RunT(t)
 	cfg, ctx := testConfig(t, srv), testContext(t)
@@ -87,7 +88,7 @@ func TestLongTexts(t *testing.T) {
 	}
 }
 
-// Two processes of a host may come to the same port.
+// TestOneAddress covers two processes on the same host that get the same port from their IDs.
 func TestOneAddress(t *testing.T) {
 	srv := devstack.RunT(t)
 	const first, second = "process-118", "process-408"

@@ -11,27 +11,27 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/attempt"
-	"github.com/bluegreen-go/bluegreen/internal/nacosprobe"
-	"github.com/bluegreen-go/bluegreen/internal/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// Group is the Nacos group of claims and members where the rules are in their
-// default group. Else it is the name of that one with _JOB at its end.
+// Group is the Nacos group of claims and members if the rules are in their default group. Otherwise
+// it is the name of the rules' group, followed by _JOB.
 const Group = sdk.Group + suffix
 
 const suffix = "_JOB"
 
-// atOnce is how many requests about documents a process has under way. Where hundreds
-// of items fire in the same second, more of them only time out at the server, which
-// costs the connection, and with it all others that are under way.
+// atOnce is the maximum number of concurrent document requests of a process. If hundreds of shards
+// start in the same second, more requests would time out at the server. A timeout closes the
+// connection, and all other requests on it fail, too.
 const atOnce = 16
 
-// Coordinator is a [job.Coordinator] in Nacos. Its methods may be called
-// concurrently. End it with [Coordinator.Close], after the jobs.
+// Coordinator is a [job.Coordinator] that uses Nacos. Its methods may be called concurrently. Call
+// [Coordinator.Close] after the jobs have stopped.
 type Coordinator struct {
 	docs  *nacos.Nacos
 	slots chan struct{} // see atOnce
@@ -40,11 +40,11 @@ type Coordinator struct {
 	log   *slog.Logger
 	group string
 	ip    string
-	dir   string // of names' files
+	dir   string // temporary directory of names
 
 	ctx  context.Context // ends with Close
 	stop context.CancelFunc
-	work sync.WaitGroup // what is done beside the callers
+	work sync.WaitGroup // background goroutines
 
 	settled time.Duration
 
@@ -54,8 +54,8 @@ type Coordinator struct {
 
 var _ job.Coordinator = (*Coordinator)(nil)
 
-// Open returns a coordinator that connects at first use: it does not wait for the
-// server. It takes the configuration that the rules are read with; see [Group].
+// Open returns a coordinator. It does not wait for the server: the coordinator connects when it is
+// first used. Use the same configuration as for the rules; see [Group].
 func Open(cfg nacos.Config) (*Coordinator, error) {
 	cfg.Group = groupOf(cfg.Group)
 	param, err := cfg.ClientParam("")
@@ -85,7 +85,7 @@ func Open(cfg nacos.Config) (*Coordinator, error) {
 	return c, nil
 }
 
-// groupOf is the group beside that of the rules.
+// groupOf returns the group for jobs that belongs to the group of the rules.
 func groupOf(rules string) string {
 	if rules == "" {
 		return Group
@@ -107,8 +107,8 @@ func (c *Coordinator) Watch(id string, changed func(content string)) (stop func(
 	return c.docs.Watch(id, changed)
 }
 
-// Publish implements [job.Coordinator]. A document that somebody has deleted is
-// made anew over any old. See [nacos.Nacos.Swap] and [nacos.Nacos.Publish].
+// Publish implements [job.Coordinator]. It creates a deleted document again, whatever the value of
+// old. See [nacos.Nacos.Swap] and [nacos.Nacos.Publish].
 func (c *Coordinator) Publish(ctx context.Context, id, content, old string) error {
 	return c.inSlot(ctx, func() error { return c.docs.Swap(ctx, id, content, old) })
 }
@@ -123,8 +123,8 @@ func (c *Coordinator) inSlot(ctx context.Context, f func() error) error {
 	}
 }
 
-// Close takes the process off all lists and closes the connections. It waits for
-// that no longer than ctx. Later calls do nothing.
+// Close removes the process from all lists and closes the connections. It waits until this is done
+// or ctx ends. Later calls have no effect.
 func (c *Coordinator) Close(ctx context.Context) error {
 	c.mu.Lock()
 	c.stop()
@@ -138,14 +138,14 @@ func (c *Coordinator) Close(ctx context.Context) error {
 	return errors.Join(err, late, naming.RemoveAll(c.dir))
 }
 
-// beside runs f, for which Close waits. c.mu is held.
+// beside runs f in the background. Close waits for it. The caller holds c.mu.
 func (c *Coordinator) beside(f func()) {
 	if c.ctx.Err() == nil {
 		c.work.Go(f)
 	}
 }
 
-// failed says what could not be done, and why.
+// failed returns an error that contains the operation, the address and the cause.
 func (c *Coordinator) failed(ctx context.Context, what string, err error) error {
 	if !errors.Is(err, nacos.ErrClosed) {
 		err = c.probe.Explain(ctx, err)

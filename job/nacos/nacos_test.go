@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/coordtest"
+	"github.com/bluegreen-go/bluegreen/internal/test/coordtest"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -16,7 +17,7 @@ func testConfig(t testing.TB, srv *devstack.Server) nacos.Config {
 	return nacos.Config{Address: srv.Addr(), CacheDir: t.TempDir(), Timeout: 2 * time.Second, Logger: slog.New(slog.DiscardHandler)}
 }
 
-// open returns a coordinator that is closed when the test ends.
+// open returns a coordinator that is closed at the end of the test.
 func open(t testing.TB, cfg nacos.Config) *Coordinator {
 	t.Helper()
 	c, err := Open(cfg)
@@ -36,7 +37,8 @@ func open(t testing.TB, cfg nacos.Config) *Coordinator {
 func TestCoordinator(t *testing.T) {
 	srv := devstack.RunT(t)
 	coordtest.Run(t, coordtest.Target{
-		Open: func(t testing.TB) job.Coordinator { return open(t, testConfig(t, srv)) },
+		Open:   func(t testing.TB) job.Coordinator { return open(t, testConfig(t, srv)) },
+		Rounds: soak.Pick(2, 5),
 		Cut: func(_ testing.TB, during func()) {
 			srv.Refuse(true)
 			defer srv.Refuse(false)

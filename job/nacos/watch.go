@@ -5,16 +5,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// followPause is the pause after the server did not take a subscription.
+// followPause is the delay after a failed subscription.
 const followPause = 2 * time.Second
 
-// WatchMembers implements [job.Coordinator]. It does not wait for the server, and
-// calls changed once when the server has begun to tell of changes.
+// WatchMembers implements [job.Coordinator]. It does not wait for the server. It calls changed once
+// when the subscription is active.
 func (c *Coordinator) WatchMembers(name string, changed func()) (stop func(), err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -35,8 +35,8 @@ func (c *Coordinator) WatchMembers(name string, changed func()) (stop func(), er
 	}, nil
 }
 
-// follow has the server tell of changes of the list until the coordinator is closed.
-// nacos-sdk-go subscribes again after a reconnect.
+// follow subscribes to changes of the list and retries until it succeeds or the coordinator is
+// closed. nacos-sdk-go subscribes again after a reconnect.
 func (c *Coordinator) follow(l *list) {
 	for {
 		client, err := c.names.Get(c.ctx)
@@ -46,7 +46,7 @@ func (c *Coordinator) follow(l *list) {
 			})
 		}
 		if err == nil {
-			c.tell(l) // of what has changed before
+			c.tell(l) // report changes from before the subscription
 			return
 		}
 		if !pause.For(c.ctx, followPause) {

@@ -1,23 +1,23 @@
-// Package handover moves subscriptions from one consumer group to coloured groups
-// while messages flow, and back.
+// Package handover migrates message subscriptions from one consumer group to one group for each
+// colour, and back, while messages flow.
 //
-// A [Handover] works on all subscriptions of a channel's services at once, which it
-// finds by what their processes report. The order matters, and each step waits until
-// it may be taken:
+// A [Handover] works on all subscriptions of a channel's services at once. It finds them in the
+// reports of the processes. Call the steps in this order; each step waits until its conditions are
+// met:
 //
-//   - [Handover.Prepare] has the coloured groups made, with offsets at which they miss
-//     nothing, and waits until processes run them.
-//   - [Handover.Commit] adds an epoch to the history ([mq.History]): messages sent from
-//     then on belong to the groups by their colour. Nothing is lost, and nothing has
-//     two owners, whenever a process hears of it.
+//   - [Handover.Prepare] creates the coloured groups, with offsets at which they miss no message,
+//     and waits until processes run them.
+//   - [Handover.Commit] adds an epoch to the migration history ([mq.History]). From this epoch
+//     on, messages belong to the group of their colour. No message is lost or handled by two
+//     groups, regardless of the time at which each process learns of the epoch.
 //   - [Handover.Rekey] does the same for services that have moved to another channel.
-//   - [Handover.Retire] is the way back: new messages are the base group's again, and
-//     when the coloured groups have handled everything that is theirs, they end.
+//   - [Handover.Retire] returns to one group. New messages belong to the base group again, and a
+//     coloured group ends when it has handled all of its messages.
 //
-// Messages in lanes get groups of their own by [Handover.Lanes], for all lanes at once, until
-// [Handover.EndLane].
+// [Handover.Lanes] gives the messages of all lanes their own groups. [Handover.EndLane] ends the
+// groups of one lane.
 //
-// Each can be called again, and goes on where the last call ended. A step that waits
-// in vain returns a [HeldError], which names the group, member, queue or process that
-// holds it.
+// Each step can be called again and continues where the last call ended. If a step waits longer
+// than its timeout, it returns a [HeldError] with the blockers: groups, members, queues or
+// processes.
 package handover

@@ -11,17 +11,17 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrTarget says that a [Target] names what is not there, or cannot be moved; it is
-// wrapped with what is wrong.
+// ErrTarget means that a [Target] names something that does not exist or cannot be migrated. It is
+// wrapped with the reason.
 var ErrTarget = errors.New("cannot hand over")
 
-// Target says which subscriptions are meant: all of a channel's services, or fewer.
+// Target selects subscriptions: those of all services of a channel, or a part of them.
 type Target struct {
 	Channel  string
-	Services []string // of the channel; none: all
-	Groups   []string // base groups of these services; none: all
+	Services []string // services of the channel; empty: all
+	Groups   []string // base groups of these services; empty: all
 
-	lanes bool // instead: all services that a lane names
+	lanes bool // select the services of all lanes instead
 }
 
 // item is a subscription with the processes that consume it.
@@ -31,8 +31,8 @@ type item struct {
 	processes []sdk.Report
 }
 
-// find returns the subscriptions that are meant, by service, group and topic: what
-// processes report, and what the history has of them. It is pure.
+// find returns the selected subscriptions, sorted by service, group and topic. It finds them in the
+// reports of processes and in the history. It is a pure function.
 func find(target Target, rules *sdk.Rules, reports []sdk.Report, h *mq.History) ([]item, error) {
 	services, err := target.services(rules)
 	if err != nil {
@@ -71,7 +71,7 @@ func find(target Target, rules *sdk.Rules, reports []sdk.Report, h *mq.History) 
 	return target.pick(services, byName)
 }
 
-// services returns which are meant.
+// services returns the selected services.
 func (t Target) services(rules *sdk.Rules) ([]string, error) {
 	if t.lanes {
 		var all []string
@@ -95,7 +95,7 @@ func (t Target) services(rules *sdk.Rules) ([]string, error) {
 	return ch.Services, nil
 }
 
-// pick sorts out the subscriptions of some services.
+// pick returns the subscriptions of the given services, sorted.
 func (t Target) pick(services []string, all map[mq.Subscription]*item) ([]item, error) {
 	var items []item
 	groups := map[string]bool{}

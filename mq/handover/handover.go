@@ -6,69 +6,71 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrNotPrepared says that subscriptions have no coloured groups to hand over to.
+// ErrNotPrepared means that subscriptions have no coloured groups yet.
 var ErrNotPrepared = errors.New("not prepared")
 
-// Estate is where the rules, the history and the reports of processes are;
-// control/store.Store is one.
+// Estate gives access to the rules, the history and the reports of processes. control/store.Store
+// implements it.
 type Estate interface {
 	Rules(ctx context.Context) (*sdk.Rules, error)
 	Agents(ctx context.Context) ([]sdk.Report, error)
-	// Load returns a document, "" if there is none. Replace replaces it if its content
-	// is old, in one step; the error wraps [sdk.ErrConflict] if it is another one.
+	// Load returns a document, or "" if it does not exist. Replace replaces the document in one
+	// step if its content is still old. Otherwise it returns an error that wraps [sdk.ErrConflict].
 	Load(ctx context.Context, dataID string) (string, error)
 	Replace(ctx context.Context, dataID, content, old string) error
 }
 
-// Broker is what a handover asks of the message brokers. Its methods may be called
+// Broker contains the requests of a migration to the message brokers. Its methods may be called
 // concurrently.
 type Broker interface {
-	// Prepare makes the coloured groups of subscriptions. One that has not read the
-	// topic before begins at the end of each queue. Doing it again changes nothing.
+	// Prepare creates the coloured groups of subscriptions. A group that has never read the topic
+	// begins at the end of each queue. Repeated calls change nothing.
 	Prepare(ctx context.Context, subs ...mq.Subscription) error
-	// Look returns how the base, blue and green groups are.
+	// Look returns the state of the base group and of the coloured groups.
 	Look(ctx context.Context, sub mq.Subscription) ([]Group, error)
-	// Delayed calls each for n messages that brokers will deliver later, with the topic
-	// that they go to and what the producer stamped on them; nil where that cannot be
-	// seen. Retries are delayed messages to [RetryPrefix] and the group's name. Those of
-	// a transaction that may still be committed are delayed, too.
+	// Delayed reports the messages that brokers deliver later. It calls each with the topic of the
+	// messages, the producer's stamp (nil if it cannot be read) and their number n. Retries are
+	// delayed messages to the topic [RetryPrefix] plus the name of the group. Messages of open
+	// transactions count as delayed too.
 	Delayed(ctx context.Context, each func(topic string, s *mq.Stamp, n int64)) error
-	// Skip has the coloured groups of subscriptions go on at the end of each queue. They
-	// must own nothing of what is there.
+	// Skip moves the coloured groups of subscriptions to the end of each queue. They must own none
+	// of the existing messages.
 	Skip(ctx context.Context, subs ...mq.Subscription) error
 	LaneBroker
 }
 
-// LaneBroker is what a handover asks of the brokers for lanes.
+// LaneBroker contains the requests to the message brokers for lanes.
 type LaneBroker interface {
-	// PrepareLane makes the group of a lane beside those of subscriptions. It begins at
-	// the end of each queue that it has not read before. Doing it again changes nothing.
+	// PrepareLane creates the lane's group for each of the subscriptions. The group begins at the
+	// end of each queue that it has not read before. Repeated calls change nothing.
 	PrepareLane(ctx context.Context, lane string, subs ...mq.Subscription) error
-	// LookLane returns how the lane's group is; without queues if the topic is no more.
+	// LookLane returns the state of the lane's group. The result has no queues if the topic no
+	// longer exists.
 	LookLane(ctx context.Context, lane string, sub mq.Subscription) (Group, error)
-	// EndLane deletes the lane's groups beside those of subscriptions, with their offsets
-	// and retries. Dead letters stay. What is not there is no error.
+	// EndLane deletes the lane's groups for the subscriptions, with their offsets and retries. Dead
+	// letters remain. Missing groups are not an error.
 	EndLane(ctx context.Context, lane string, subs ...mq.Subscription) error
 }
 
-// Handover moves subscriptions. Its methods may be called concurrently, also by
-// several processes: the history is published by compare-and-set.
+// Handover migrates subscriptions. Its methods may be called concurrently, also from several
+// processes, because the history is published with compare-and-set.
 type Handover struct {
 	estate Estate
 	broker Broker
 	cfg    config
 }
 
-// New returns a handover over the estate and the brokers.
+// New returns a Handover for the estate and the brokers.
 func New(estate Estate, broker Broker, opts ...Option) *Handover {
 	return &Handover{estate, broker, newConfig(opts)}
 }
 
-// view is what is known at a moment.
+// view is a snapshot of the rules, the history and the reports.
 type view struct {
 	rules   *sdk.Rules
 	doc     string
@@ -77,7 +79,7 @@ type view struct {
 	items   []item
 }
 
-// look reads everything but the brokers.
+// look reads a new view. It does not ask the brokers.
 func (h *Handover) look(ctx context.Context, target Target) (*view, error) {
 	rules, err := h.estate.Rules(ctx)
 	if err != nil {
@@ -97,7 +99,7 @@ func (h *Handover) look(ctx context.Context, target Target) (*view, error) {
 	return v, err
 }
 
-// in returns the subscriptions that are in one of some states.
+// in returns the subscriptions that are in one of the states.
 func (v *view) in(states ...State) (items []item) {
 	for _, it := range v.items {
 		if slices.Contains(states, StateOf(v.history, it.sub)) {
@@ -114,7 +116,7 @@ func subs(items []item) (all []mq.Subscription) {
 	return all
 }
 
-// status returns what is known of the subscriptions, without the brokers.
+// status returns the status of the subscriptions without the brokers' part.
 func (v *view) status() []Status {
 	all := make([]Status, 0, len(v.items))
 	for _, it := range v.items {
@@ -129,9 +131,9 @@ func (v *view) status() []Status {
 	return all
 }
 
-// change publishes the next history, made by edit from what is there; edit returns
-// nil if there is nothing to do. It returns the view that the history was made of,
-// with the new history in it. Where somebody else was faster it looks again.
+// change calls edit with a new view and publishes the history that edit returns; nil means that
+// there is nothing to publish. It returns the view, with the new history. If another process has
+// changed the document in the meantime, change starts again.
 func (h *Handover) change(ctx context.Context, target Target, edit func(v *view) (*mq.History, error)) (*view, error) {
 	for {
 		v, err := h.look(ctx, target)
@@ -158,8 +160,8 @@ func (h *Handover) change(ctx context.Context, target Target, edit func(v *view)
 	}
 }
 
-// Status returns what is known of each subscription, the brokers' word included, and
-// what is wrong or stands in the way of a commit.
+// Status returns the status of each subscription, including its groups on the brokers and
+// everything that blocks a commit.
 func (h *Handover) Status(ctx context.Context, target Target) ([]Status, error) {
 	v, err := h.look(ctx, target)
 	if err != nil {
@@ -181,12 +183,15 @@ func (h *Handover) Status(ctx context.Context, target Target) ([]Status, error) 
 	return all, nil
 }
 
-// Prepare makes the coloured groups, tells the processes to run them, and waits until
-// they do. Nothing changes for messages yet. While a consumer without the SDK is in a
-// base group it waits: that one would go on to handle every message.
+// Prepare creates the coloured groups, tells the processes to run them, and waits until they do.
+// The owners of messages do not change yet. Prepare first waits until no base group has a consumer
+// without the SDK, because such a consumer would continue to handle every message.
 func (h *Handover) Prepare(ctx context.Context, target Target) ([]Status, error) {
 	err := h.await(ctx, "the consumers without the SDK to end", func(ctx context.Context) ([]Hold, error) {
 		v, err := h.look(ctx, target)
+		if err == nil {
+			err = v.checkNames()
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -200,7 +205,7 @@ func (h *Handover) Prepare(ctx context.Context, target Target) ([]Status, error)
 		if err := h.broker.Prepare(ctx, subs(v.items)...); err != nil || len(single) == 0 {
 			return nil, err
 		}
-		if err := h.broker.Skip(ctx, single...); err != nil { // they may have been there before
+		if err := h.broker.Skip(ctx, single...); err != nil { // the groups may exist since an earlier migration
 			return nil, err
 		}
 		return v.history.Prepare(single...)
@@ -211,7 +216,19 @@ func (h *Handover) Prepare(ctx context.Context, target Target) ([]Status, error)
 	return v.status(), h.ready(ctx, target, v.history.Revision)
 }
 
-// ready waits until all groups have members, and all members follow the history.
+// checkNames returns an error if brokers would refuse the name of a coloured group.
+func (v *view) checkNames() error {
+	for _, it := range v.items {
+		for _, c := range sdk.Colors {
+			if err := remoting.CheckGroupName(mq.GroupOf(it.sub.Group, c)); err != nil {
+				return fmt.Errorf("%w: %s: %w", ErrTarget, it.service, err)
+			}
+		}
+	}
+	return nil
+}
+
+// ready waits until all groups have members and all consumers follow the history.
 func (h *Handover) ready(ctx context.Context, target Target, revision int64) error {
 	return h.await(ctx, "the processes to run the coloured groups", func(ctx context.Context) ([]Hold, error) {
 		v, err := h.look(ctx, target)
@@ -224,10 +241,10 @@ func (h *Handover) ready(ctx context.Context, target Target, revision int64) err
 	})
 }
 
-// Commit gives messages to the groups by their colour in the target's channel: those
-// that are sent by processes which have heard of it, sooner or later all. It waits
-// before until everything is ready, and after until all processes follow. All
-// subscriptions have to be prepared.
+// Commit assigns messages to the groups by their colour in the target's channel. This applies to a
+// message if the process that sends it knows the new epoch. Commit first waits until all groups are
+// ready, and afterwards until all consumers follow the new epoch. All subscriptions must be
+// prepared.
 func (h *Handover) Commit(ctx context.Context, target Target) ([]Status, error) {
 	v, err := h.look(ctx, target)
 	if err != nil {
@@ -260,7 +277,7 @@ func (h *Handover) Commit(ctx context.Context, target Target) ([]Status, error) 
 	return v.status(), h.followed(ctx, target, v.history.Revision)
 }
 
-// prepared reports what cannot be committed.
+// prepared returns an error if a subscription cannot be committed.
 func (v *view) prepared(channel string) error {
 	if single := v.in(Single); len(single) > 0 {
 		return fmt.Errorf("%w: %s of service %s: prepare it first", ErrNotPrepared, single[0].sub, single[0].service)
@@ -287,8 +304,8 @@ func (h *Handover) followed(ctx context.Context, target Target, revision int64) 
 	})
 }
 
-// Rekey lets the messages of services that have moved to the target's channel go by
-// its colours.
+// Rekey assigns the messages of services that have moved to the target's channel by their colour in
+// that channel.
 func (h *Handover) Rekey(ctx context.Context, target Target) ([]Status, error) {
 	v, err := h.change(ctx, target, func(v *view) (*mq.History, error) {
 		var moved []mq.Subscription
@@ -308,7 +325,8 @@ func (h *Handover) Rekey(ctx context.Context, target Target) ([]Status, error) {
 	return v.status(), h.followed(ctx, target, v.history.Revision)
 }
 
-// judge asks the brokers about some subscriptions, and a pure function about each.
+// judge reads the groups of the subscriptions from the brokers and returns the blockers that f
+// finds.
 func (h *Handover) judge(ctx context.Context, items []item, f func(item, []Group) []Hold) (holds []Hold, err error) {
 	groups, err := h.ask(ctx, items)
 	if err != nil {
@@ -320,7 +338,7 @@ func (h *Handover) judge(ctx context.Context, items []item, f func(item, []Group
 	return distinct(holds), nil
 }
 
-// distinct leaves out what was said before: a process may have many subscriptions.
+// distinct removes duplicate blockers. They occur because a process may have several subscriptions.
 func distinct(holds []Hold) (out []Hold) {
 	seen := map[Hold]bool{}
 	for _, h := range holds {

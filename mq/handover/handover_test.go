@@ -17,10 +17,10 @@ var (
 	stock    = mq.Subscription{Group: "stock", Topic: "orders"}
 )
 
-// There and back, and there again, with all that two services subscribe to.
+// Two services migrate all of their subscriptions, return to one group, and migrate again.
 func TestThereAndBack(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		time.Sleep(10 * time.Second) // everybody has reported
+	inWorld(t, func(t *testing.T, w *testCluster) {
+		time.Sleep(10 * time.Second) // all processes have reported
 		for round := range int64(2) {
 			got, err := w.desk.Prepare(t.Context(), checkout)
 			want(t, "prepare", got, err, handover.Prepared, handover.Prepared)
@@ -47,20 +47,22 @@ func TestThereAndBack(t *testing.T) {
 	})
 }
 
-// refusal is a step that waits in vain for one thing, and goes on without it.
+// refusal is a step that is blocked for one reason and succeeds after the reason is removed.
 type refusal struct {
 	name   string
-	before func(w *world)
-	step   func(w *world) ([]handover.Status, error)
+	before func(w *testCluster)
+	step   func(w *testCluster) ([]handover.Status, error)
 	says   string
-	after  func(w *world)
+	after  func(w *testCluster)
 }
 
-func prepare(w *world) ([]handover.Status, error) { return w.desk.Prepare(w.t.Context(), checkout) }
-func commit(w *world) ([]handover.Status, error)  { return w.desk.Commit(w.t.Context(), checkout) }
-func retire(w *world) ([]handover.Status, error)  { return w.desk.Retire(w.t.Context(), checkout) }
+func prepare(w *testCluster) ([]handover.Status, error) {
+	return w.desk.Prepare(w.t.Context(), checkout)
+}
+func commit(w *testCluster) ([]handover.Status, error) { return w.desk.Commit(w.t.Context(), checkout) }
+func retire(w *testCluster) ([]handover.Status, error) { return w.desk.Retire(w.t.Context(), checkout) }
 
-func must(w *world, steps ...func(w *world) ([]handover.Status, error)) {
+func must(w *testCluster, steps ...func(w *testCluster) ([]handover.Status, error)) {
 	w.t.Helper()
 	for _, step := range steps {
 		if _, err := step(w); err != nil {
@@ -73,57 +75,57 @@ func refusals() []refusal {
 	old := handover.Member{Client: "10.0.0.9@4711", Stranger: true}
 	return []refusal{
 		{
-			"a consumer without the SDK", func(w *world) {
+			"a consumer without the SDK", func(w *testCluster) {
 				w.brokers.set(func() { w.brokers.members["stock"] = append(w.brokers.members["stock"], old) })
-			}, prepare, "group stock: member 10.0.0.9@4711 runs without the SDK", func(w *world) {
+			}, prepare, "group stock: member 10.0.0.9@4711 runs without the SDK", func(w *testCluster) {
 				w.brokers.set(func() { w.brokers.members["stock"] = w.brokers.members["stock"][:2] })
 			},
 		},
 		{
-			"an old binary that came after prepare", func(w *world) {
+			"an old binary that came after prepare", func(w *testCluster) {
 				must(w, prepare)
 				w.brokers.set(func() { w.brokers.members["stock"] = append(w.brokers.members["stock"], old) })
-			}, commit, "10.0.0.9@4711", func(w *world) {
+			}, commit, "10.0.0.9@4711", func(w *testCluster) {
 				w.brokers.set(func() { w.brokers.members["stock"] = w.brokers.members["stock"][:2] })
 			},
 		},
-		{"no green process", func(w *world) { w.stop("mail-green") }, prepare, "group mail__green: no process runs it: mail has no green process", func(w *world) { w.start("mail", sdk.Green) }},
-		{"messages to read", func(w *world) {
+		{"no green process", func(w *testCluster) { w.stop("mail-green") }, prepare, "group mail__green: no process runs it: mail has no green process", func(w *testCluster) { w.start("mail", sdk.Green) }},
+		{"messages to read", func(w *testCluster) {
 			must(w, prepare, commit)
 			w.brokers.set(func() { w.brokers.end += 7 })
-		}, retire, "stock__blue: 7 to read in queue 0 of orders on broker-a", func(w *world) {
+		}, retire, "stock__blue: 7 to read in queue 0 of orders on broker-a", func(w *testCluster) {
 			w.brokers.set(func() {
 				for g := range w.brokers.next {
 					w.brokers.next[g] = w.brokers.end
 				}
 			})
 		}},
-		{"retries", func(w *world) {
+		{"retries", func(w *testCluster) {
 			must(w, prepare, commit)
 			w.brokers.set(func() { w.brokers.retries["mail__green"] = 2 })
-		}, retire, "mail__green: 2 to try again", func(w *world) {
+		}, retire, "mail__green: 2 to try again", func(w *testCluster) {
 			w.brokers.set(func() { w.brokers.retries["mail__green"] = 0 })
 		}},
-		{"delayed messages", func(w *world) {
+		{"delayed messages", func(w *testCluster) {
 			must(w, prepare, commit)
 			stamp := w.history().Stamp("checkout:b:1")
 			w.brokers.set(func() {
 				w.brokers.delayed, w.brokers.stamp = []string{"orders", "%RETRY%mail__green", "%RETRY%stock"}, &stamp
 			})
-		}, retire, "mail__green: 1 delayed", func(w *world) {
+		}, retire, "mail__green: 1 delayed", func(w *testCluster) {
 			w.brokers.set(func() { w.brokers.delayed = nil })
 		}},
-		{"a broker that is down", func(w *world) {
+		{"a broker that is down", func(w *testCluster) {
 			w.brokers.set(func() { w.brokers.down = errors.New("broker-a is away") })
-		}, prepare, "broker-a is away", func(w *world) { w.brokers.set(func() { w.brokers.down = nil }) }},
+		}, prepare, "broker-a is away", func(w *testCluster) { w.brokers.set(func() { w.brokers.down = nil }) }},
 	}
 }
 
-// Each thing that stands in the way is named, and nothing but it.
+// Each blocker is reported, and nothing else.
 func TestHolds(t *testing.T) {
 	for _, r := range refusals() {
 		t.Run(r.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(t *testing.T, w *testCluster) {
 				time.Sleep(10 * time.Second)
 				r.before(w)
 				_, err := r.step(w)
@@ -142,9 +144,9 @@ func TestHolds(t *testing.T) {
 	}
 }
 
-// A process that does not hear of the history holds a commit, and is named.
+// A process that does not follow the history blocks a commit and is named in the error.
 func TestHeldByProcess(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		must(w, prepare)
 		report := sdk.Report{Identity: sdk.Identity{Service: "stock", Color: sdk.Blue, Boot: "far-away", Host: "h7"}}
@@ -157,7 +159,7 @@ func TestHeldByProcess(t *testing.T) {
 }
 
 func TestRekey(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		must(w, prepare, commit)
 		nightly := handover.Target{Channel: "nightly"}
@@ -177,7 +179,7 @@ func TestRekey(t *testing.T) {
 }
 
 func TestTargets(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		for _, c := range []struct {
 			target handover.Target

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// strangers names the members that would handle messages which others own. The
-// functions of this file are pure.
+// strangers returns a blocker for each member without the SDK, because it would handle messages of
+// other groups. The functions in this file are pure.
 func strangers(it item, groups []Group) (holds []Hold) {
 	for _, g := range groups {
 		for _, m := range g.Members {
@@ -22,9 +22,8 @@ func strangers(it item, groups []Group) (holds []Hold) {
 	return holds
 }
 
-// unready says what the coloured groups lack before messages may belong to them: a
-// group that nobody runs keeps its messages waiting, and one without offsets may
-// miss some.
+// unready returns a blocker for each group that is not ready to own messages. The messages of a
+// group without members would wait, and a group without offsets could miss messages.
 func unready(it item, groups []Group) (holds []Hold) {
 	for _, g := range groups {
 		hold := func(format string, args ...any) {
@@ -44,8 +43,8 @@ func unready(it item, groups []Group) (holds []Hold) {
 	return holds
 }
 
-// begun reports whether the group has read the topic before. Queues that were added
-// since are read from their beginning.
+// begun reports whether the group has read the topic before. It then reads queues that were added
+// later from the beginning.
 func begun(queues []Queue) bool {
 	for _, q := range queues {
 		if !q.Unread {
@@ -55,7 +54,7 @@ func begun(queues []Queue) bool {
 	return len(queues) == 0
 }
 
-// why explains a group without members by the processes that there are.
+// why explains the missing members of a group by the processes that exist.
 func why(it item, color sdk.Color) string {
 	if color == sdk.Neutral || len(it.processes) == 0 {
 		return ""
@@ -68,7 +67,7 @@ func why(it item, color sdk.Color) string {
 	return fmt.Sprintf(": %s has no %s process", it.service, color)
 }
 
-// behind names the processes that do not follow the history as far as the revision.
+// behind returns a blocker for each process that does not follow the given revision of the history.
 func behind(it item, revision int64) (holds []Hold) {
 	for _, p := range it.processes {
 		holds = append(holds, lagging(p, revision)...)
@@ -86,22 +85,22 @@ func lagging(p sdk.Report, revision int64) []Hold {
 	}}
 }
 
-// rest follows what the coloured groups of a subscription, or a lane's, still have to
-// handle on the way back. No new message can become theirs when it begins.
+// rest tracks the messages that the groups of a subscription still have to handle before they end.
+// No new message may belong to the groups when it starts.
 type rest struct {
-	ends  map[string]int64 // of the topic's queues at the first look, by group and queue
-	moved int64            // sum of the ends of the retries at the last look
-	quiet int              // looks in a row at which there was nothing
+	ends  map[string]int64 // ends of the topic's queues at the first check, by group and queue
+	moved int64            // sum of the ends of the retry queues at the last check
+	quiet int              // number of consecutive checks that found no message
 }
 
-// quietLooks is how many looks in a row have to find nothing. A message that fails
-// goes from a queue to the delayed ones and from there to the retries: between two
-// looks it can be missed in one of these places, not in all three, three times, with
-// no retry added.
+// quietLooks is the number of consecutive checks that must find no message. A message that fails
+// moves from a queue to the delayed messages, and from there to the retries. One check can miss it
+// while it moves. It is not possible that three consecutive checks miss it in all three places
+// without a change in the number of retries.
 const quietLooks = 3
 
-// look takes in what the brokers say now, and how many messages of each group they
-// hold back; it says what is left.
+// look evaluates one check. groups is the current state on the brokers and delayed is the number of
+// delayed messages by group. It returns the messages that remain.
 func (r *rest) look(it item, groups []Group, delayed map[string]int64) (holds []Hold) {
 	first := r.ends == nil
 	if first {
@@ -142,18 +141,17 @@ func (r *rest) look(it item, groups []Group, delayed map[string]int64) (holds []
 
 func (r *rest) empty() bool { return r.quiet >= quietLooks }
 
-// count adds up delayed messages by the coloured group that will get them. Retries
-// go to the group that they come from, others to who owns them; where that cannot be
-// seen, both may.
+// count adds up the delayed messages by the group that will receive them. Retries return to the
+// group that they come from. Other messages go to their owner; if the stamp cannot be read, they
+// count for both coloured groups.
 type count struct {
 	history *mq.History
 	items   []item
-	lane    string // whose groups it is about, instead of the coloured ones
+	lane    string // count for the groups of this lane instead of the coloured groups
 	delayed map[string]int64
 }
 
-// RetryPrefix stands before the name of a group in the name of the topic that its
-// retries go to.
+// RetryPrefix and the name of a group form the name of the topic for its retries.
 const RetryPrefix = remoting.RetryPrefix
 
 func (c *count) add(topic string, s *mq.Stamp, n int64) {

@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// EndLane waits until the groups of a lane have nothing left that is theirs, messages to be
-// tried again and delayed ones included, and deletes them. Messages must not go there any
-// more: see [Handover.Lanes]. Where the limit ends it before, another call goes on.
+// EndLane waits until the groups of a lane have handled all of their messages, including retries
+// and delayed messages, and then deletes the groups. New messages must not belong to them any more,
+// see [Handover.Lanes]. If the timeout ends EndLane first, the next call continues.
 func (h *Handover) EndLane(ctx context.Context, lane string) error {
 	v, err := h.look(ctx, inLanes)
 	if err != nil {
@@ -54,14 +54,15 @@ func (h *Handover) EndLane(ctx context.Context, lane string) error {
 	return h.forget(ctx, earlier)
 }
 
-// past are lanes of a subscription that had ended, and the ends of its queues at some time
-// after that, by name.
+// past contains the ended lanes of a subscription, and the ends of its queues at a later time, by
+// the name of the queue.
 type past struct {
 	lanes []mq.Entry
 	ends  map[string]int64
 }
 
-// earlierLanes returns the lanes that have ended before, with the ends of the queues now.
+// earlierLanes returns the lanes whose groups are already retired, with the current ends of the
+// queues.
 func (h *Handover) earlierLanes(ctx context.Context, history *mq.History) (map[mq.Subscription]*past, error) {
 	all := map[mq.Subscription]*past{}
 	for _, e := range history.Entries {
@@ -87,7 +88,7 @@ func (h *Handover) earlierLanes(ctx context.Context, history *mq.History) (map[m
 	return all, nil
 }
 
-// lookIfThere returns how the groups of a subscription are; none if its topic is no more.
+// lookIfThere returns the state of a subscription's groups, or none if the topic no longer exists.
 func (h *Handover) lookIfThere(ctx context.Context, sub mq.Subscription) ([]Group, error) {
 	groups, err := h.broker.Look(ctx, sub)
 	if errors.Is(err, remoting.ErrNoTopic) {
@@ -96,8 +97,9 @@ func (h *Handover) lookIfThere(ctx context.Context, sub mq.Subscription) ([]Grou
 	return groups, err
 }
 
-// passed reports whether the groups of a subscription have confirmed all that was there.
-// Coloured ones that are not in use begin anew when they are.
+// passed reports whether the groups of a subscription have confirmed all messages up to the
+// recorded ends. Coloured groups that are not in use do not count, because they begin at the end of
+// the queues when they are used again.
 func (p *past) passed(groups []Group, inUse bool) bool {
 	for _, g := range groups {
 		if len(g.Missing) > 0 || g.Color != sdk.Neutral && !inUse {
@@ -112,8 +114,7 @@ func (p *past) passed(groups []Group, inUse bool) bool {
 	return true
 }
 
-// forget leaves out of the history what it says of lanes where all groups have gone on
-// since.
+// forget removes lanes from the history if all groups have read past the messages of these lanes.
 func (h *Handover) forget(ctx context.Context, earlier map[mq.Subscription]*past) error {
 	if len(earlier) == 0 {
 		return nil
@@ -164,7 +165,7 @@ func (h *Handover) emptyLane(ctx context.Context, lane string, items []item) err
 	})
 }
 
-// deleteLane has the members of a lane's groups leave, and deletes the groups.
+// deleteLane lets the members of a lane's groups leave and then deletes the groups.
 func (h *Handover) deleteLane(ctx context.Context, lane string, items []item) error {
 	_, err := h.change(ctx, inLanes, func(v *view) (next *mq.History, err error) {
 		next = v.history

@@ -2,23 +2,26 @@ package handover
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// inLanes are the subscriptions of all services that a lane names.
+// inLanes selects the subscriptions of all services that are in a lane.
 var inLanes = Target{lanes: true}
 
-// Lanes gives messages in lanes to groups of their own, as the lanes are defined now: for
-// each subscription of a service that a lane names, or one of its parents. It does nothing
-// if that is so already, and does not ask the brokers then. New messages of lanes that
-// are closing belong to whom they belong without lanes; [Handover.EndLane] does the rest.
+// Lanes assigns messages in lanes to separate groups, as the lanes are currently defined. This
+// applies to each subscription of a service that belongs to a lane or to one of its parents. If the
+// history already matches, Lanes changes nothing and does not ask the brokers. New messages of
+// closing lanes belong to the same groups as messages without a lane; call [Handover.EndLane] to
+// end the groups of such a lane.
 //
-// Nothing is lost, and nothing has two owners, whenever a process hears of it. It has to be
-// done again for subscriptions that come later.
+// No message is lost or handled by two groups, regardless of the time at which each process learns
+// of the change. Call Lanes again when there are new subscriptions.
 func (h *Handover) Lanes(ctx context.Context) error {
 	if err := h.allowLanes(ctx); err != nil {
 		return err
@@ -39,17 +42,17 @@ func (h *Handover) Lanes(ctx context.Context) error {
 	return h.followed(ctx, inLanes, v.history.Revision)
 }
 
-// LaneStatus is a lane's group beside those of a subscription.
+// LaneStatus is the state of a lane's group for one subscription.
 type LaneStatus struct {
 	Lane    string `json:"lane" yaml:"lane"`
 	Service string `json:"service" yaml:"service"`
 	Topic   string `json:"topic" yaml:"topic"`
 	Group   Group  `json:"group" yaml:"group"`
-	// Ending says that it gets no new messages.
+	// Ending means that the group gets no new messages.
 	Ending bool `json:"ending,omitempty" yaml:"ending,omitempty"`
 }
 
-// LaneStatus returns the groups of all lanes, with the brokers' word, by lane.
+// LaneStatus returns the groups of all lanes with their state on the brokers, sorted by lane.
 func (h *Handover) LaneStatus(ctx context.Context) ([]LaneStatus, error) {
 	v, err := h.look(ctx, inLanes)
 	if err != nil {
@@ -78,15 +81,32 @@ func (h *Handover) LaneStatus(ctx context.Context) ([]LaneStatus, error) {
 	return all, nil
 }
 
-// Unserved returns what [Handover.Lanes] would change: messages in lanes that do not go to
-// the group that is theirs by the lanes as they are now. It is pure.
+// Unserved returns the entries that [Handover.Lanes] would add: messages in lanes that do not yet
+// belong to the group of their lane. It is a pure function.
 func Unserved(rules *sdk.Rules, reports []sdk.Report, h *mq.History) ([]mq.Entry, error) {
 	items, err := find(inLanes, rules, reports, h)
 	all := laneEntries(&view{rules: rules, items: items})
 	return slices.DeleteFunc(all, func(e mq.Entry) bool { return h.HasEntry(e) }), err
 }
 
-// allowLanes sees to it, once for all, that every consumer can judge messages in lanes.
+// CheckLane returns an error that wraps [ErrTarget] if brokers would refuse the name of a consumer
+// group for a lane with these services. Call it before the lane is opened. It is a pure function.
+func CheckLane(reports []sdk.Report, lane string, services ...string) error {
+	for _, r := range reports {
+		if !slices.Contains(services, r.Identity.Service) {
+			continue
+		}
+		for _, c := range r.Messages.Consumers {
+			if err := remoting.CheckGroupName(mq.GroupOfLane(c.Group, lane)); err != nil {
+				return fmt.Errorf("%w: lane %s of %s: %w", ErrTarget, lane, r.Identity.Service, err)
+			}
+		}
+	}
+	return nil
+}
+
+// allowLanes ensures that all consumers support lanes. This is necessary only before the first
+// lane.
 func (h *Handover) allowLanes(ctx context.Context) error {
 	v, err := h.change(ctx, inLanes, func(v *view) (*mq.History, error) {
 		if v.history.KnowsLanes() || len(laneEntries(v)) == 0 {
@@ -95,7 +115,7 @@ func (h *Handover) allowLanes(ctx context.Context) error {
 		return v.history.WithLanes()
 	})
 	if err != nil || !v.history.KnowsLanes() || slices.ContainsFunc(v.history.Entries, isOfLane) {
-		return err // nothing to do, or done before the first lane
+		return err // there are no lanes, or the wait was completed before the first lane
 	}
 	revision := v.history.Revision
 	return h.await(ctx, "the consumers to know of lanes", func(ctx context.Context) (holds []Hold, err error) {
@@ -112,15 +132,16 @@ func (h *Handover) allowLanes(ctx context.Context) error {
 	})
 }
 
-// hasLane reports whether a lane has a group beside those of a subscription.
+// hasLane reports whether the lane has a group for the subscription.
 func hasLane(h *mq.History, sub mq.Subscription, lane string) bool {
 	return slices.ContainsFunc(h.Lanes(sub), func(l mq.Lane) bool { return l.Name == lane })
 }
 
 func isOfLane(e mq.Entry) bool { return e.Lane != "" }
 
-// prepareLanes makes the groups that the next history has and this one has not. It waits
-// until no consumer without the SDK would handle their messages as well.
+// prepareLanes creates the groups that next adds to the history. It first waits until no base group
+// of their subscriptions has a consumer without the SDK, because that would handle the same
+// messages.
 func (h *Handover) prepareLanes(ctx context.Context, v *view, next *mq.History) error {
 	fresh := map[string][]mq.Subscription{}
 	var items []item
@@ -146,7 +167,7 @@ func (h *Handover) prepareLanes(ctx context.Context, v *view, next *mq.History) 
 	return err
 }
 
-// laneEntries says whose the messages in lanes are to be, by lane and subscription.
+// laneEntries returns the entries that the current lanes require, sorted by lane and subscription.
 func laneEntries(v *view) (all []mq.Entry) {
 	lanes := v.rules.Index().Lanes
 	for _, name := range slices.Sorted(maps.Keys(lanes)) {
@@ -162,9 +183,10 @@ func laneEntries(v *view) (all []mq.Entry) {
 	return all
 }
 
-// servedBy returns the lane and its parents, in this order, as far as they have the service.
+// servedBy returns the lane and its parents, in this order, without those that do not contain the
+// service.
 func servedBy(lanes map[string]sdk.Lane, lane, service string) (by []string) {
-	for range lanes { // no more than there are, whatever their parents
+	for range lanes { // the limit prevents an endless loop if parents form a cycle
 		l, there := lanes[lane]
 		if !there {
 			break

@@ -8,20 +8,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func (w *world) setLane(name, parent string, services ...string) {
+func (w *testCluster) setLane(name, parent string, services ...string) {
 	w.t.Helper()
 	if _, err := w.store.SetLane(w.t.Context(), name, sdk.Lane{Parent: parent, Services: services}); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-func (w *world) endLane(name string) {
+func (w *testCluster) endLane(name string) {
 	w.t.Helper()
 	for _, step := range []func() error{
 		func() error { return w.store.CloseLane(w.t.Context(), name) },
@@ -35,16 +35,16 @@ func (w *world) endLane(name string) {
 	}
 }
 
-// lanes returns whose messages of two subscriptions in a lane are, if they are sent now.
-func (w *world) lanes(lane string) string {
+// lanes returns the owners of new messages in a lane, for two subscriptions.
+func (w *testCluster) lanes(lane string) string {
 	w.t.Helper()
 	h := w.history()
 	stamp := h.Stamp("@" + lane + "#7")
 	return mq.Owner(h, stock, stamp).Lane + " " + mq.Owner(h, mq.Subscription{Group: "mail", Topic: "orders"}, stamp).Lane
 }
 
-// laneGroups returns the groups of lanes that brokers have, by name.
-func (w *world) laneGroups() (names []string) {
+// laneGroups returns the names of the lanes' groups that exist on the brokers.
+func (w *testCluster) laneGroups() (names []string) {
 	w.brokers.set(func() {
 		for _, name := range slices.Sorted(maps.Keys(w.brokers.created)) {
 			if strings.Contains(name, "__lane_") {
@@ -55,10 +55,10 @@ func (w *world) laneGroups() (names []string) {
 	return names
 }
 
-// From the first lane to the end of the last, with one on top of the other.
+// Two lanes, one of them the parent of the other, begin and end.
 func TestLanes(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		time.Sleep(10 * time.Second) // everybody has reported
+	inWorld(t, func(t *testing.T, w *testCluster) {
+		time.Sleep(10 * time.Second) // all processes have reported
 		lanes := func(what, f1, f2 string, groups ...string) {
 			t.Helper()
 			if err := w.desk.Lanes(t.Context()); err != nil {
@@ -114,9 +114,9 @@ func TestLanes(t *testing.T) {
 	})
 }
 
-// A lane with messages does not end, and goes on to be run by whoever is there.
+// A lane with remaining messages does not end, and other processes run its group.
 func TestLaneIsNotEmpty(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		id := sdk.Identity{Service: "stock", Lane: "f-1", Boot: "feature", Host: "host"}
 		w.run(id)
 		time.Sleep(10 * time.Second)
@@ -176,9 +176,9 @@ func TestLaneIsNotEmpty(t *testing.T) {
 	})
 }
 
-// Where groups cannot be deleted, somebody is told to do it.
+// If the brokers refuse to delete the groups, the operator is notified.
 func TestLaneGroupsAreKept(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		w.setLane("f-1", "", "stock")
 		if err := w.desk.Lanes(t.Context()); err != nil {
@@ -193,9 +193,9 @@ func TestLaneGroupsAreKept(t *testing.T) {
 	})
 }
 
-// A consumer whose SDK does not know of lanes would take their messages for others'.
+// A consumer whose SDK does not support lanes would assign their messages to other groups.
 func TestLaneWaitsForOldConsumers(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		old := sdk.Report{
 			Identity: sdk.Identity{Service: "audit", Host: "host9", Boot: "old"}, At: time.Now(), Seq: 1,
@@ -214,9 +214,9 @@ func TestLaneWaitsForOldConsumers(t *testing.T) {
 	})
 }
 
-// While a consumer without the SDK is in a base group, its messages have no other owner.
+// Messages of a lane get no other owner while the base group has a consumer without the SDK.
 func TestLaneWaitsForStrangers(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		w.setLane("f-1", "", "stock")
 		w.brokers.set(func() {

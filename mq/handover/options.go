@@ -8,8 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 
-// DefaultSettle is how long a message can be under way to a broker, unless
-// [WithSettle] says otherwise.
+// DefaultSettle is the default of [WithSettle].
 const DefaultSettle = 5 * time.Second
 
 // Option configures [New].
@@ -33,40 +32,43 @@ func newConfig(opts []Option) config {
 	return c
 }
 
-// WithTimeout sets the limit of each wait; the default is 2 minutes.
+// WithTimeout sets the timeout of each wait. The default is 2 minutes.
 func WithTimeout(d time.Duration) Option { return optionFunc(func(c *config) { c.timeout = d }) }
 
-// WithPoll sets the pause between two looks; the default is 500 ms.
+// WithPoll sets the pause between two checks during a wait. The default is 500 ms.
 func WithPoll(d time.Duration) Option { return optionFunc(func(c *config) { c.poll = d }) }
 
-// WithSettle sets how long a message can be under way to the broker at most, retries
-// of the producer included; the default is [DefaultSettle].
+// WithSettle sets the maximum time that a message may take from the producer to the broker,
+// including the producer's retries. The default is [DefaultSettle].
 func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.settle = d }) }
 
-// WithoutWaiting has each step look once where it would wait, tell what it would wait
-// for, and go on. It is for rehearsals, in which nothing is written.
+// WithoutWaiting makes each step check its conditions once instead of waiting for them. The step
+// reports the blockers as [Waiting] and continues. Use it for rehearsals in which nothing is
+// written.
 func WithoutWaiting() Option { return optionFunc(func(c *config) { c.rehearsed, c.settle = true, 0 }) }
 
-// WithObserver has f told what goes on. It is called by the goroutine of the step.
+// WithObserver sets a function that receives the events of each step. The goroutine that runs the
+// step calls it.
 func WithObserver(f func(Event)) Option { return optionFunc(func(c *config) { c.tell = f }) }
 
-// Event is one of [Published], [Waiting] and [Kept]; String says it in one line.
+// Event is a [Published], [Waiting] or [Kept]. String returns it as one line of text.
 type Event interface {
 	fmt.Stringer
 	event()
 }
 
-// Published says that the history has a new revision.
+// Published reports a new revision of the history.
 type Published struct{ Epoch, Revision int64 }
 
-// Waiting says at each look what a wait is for.
+// Waiting reports a check during a wait, with the current blockers.
 type Waiting struct {
 	What  string
 	Holds []Hold
-	Err   error // why the look failed
+	Err   error // why the check failed
 }
 
-// Kept says that brokers let nobody delete the groups of a lane that has ended.
+// Kept reports that the brokers refuse to delete the groups of an ended lane. The operator has to
+// delete them.
 type Kept struct {
 	Lane string
 	Err  error
@@ -94,7 +96,7 @@ func (Published) event() {}
 func (Kept) event()      {}
 func (Waiting) event()   {}
 
-// isFinal reports whether an error does not go away by waiting.
+// isFinal reports whether waiting cannot resolve the error.
 func isFinal(err error) bool {
 	return errors.Is(err, ErrTarget) || errors.Is(err, ErrNotPrepared) || errors.Is(err, mq.ErrHistory)
 }

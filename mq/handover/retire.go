@@ -9,11 +9,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 
-// Retire takes the way back to one group: new messages belong to base, and when a
-// coloured group has nothing left, it ends. Left are messages in its queues, those
-// to be tried again, and delayed ones: with long delays that takes hours. Where the
-// limit ends it before, the groups that are empty have ended, the others go on, and
-// another call goes on with them.
+// Retire returns to one consumer group. New messages belong to the base group, and a coloured group
+// ends when it has no messages left in its queues, its retries and the delayed messages. With long
+// delays this takes hours. If the timeout ends Retire first, the empty groups have ended and the
+// others continue; call Retire again for them.
 func (h *Handover) Retire(ctx context.Context, target Target) ([]Status, error) {
 	v, err := h.change(ctx, target, func(v *view) (*mq.History, error) {
 		open := subs(v.in(Colored))
@@ -53,8 +52,8 @@ func (h *Handover) Retire(ctx context.Context, target Target) ([]Status, error) 
 	return v.status(), held
 }
 
-// producers waits until no process stamps messages with an epoch before this one any
-// more, and none of them is under way to a broker.
+// producers waits until all processes send messages with at least the given epoch, and until
+// earlier messages have arrived at the brokers.
 func (h *Handover) producers(ctx context.Context, target Target, epoch int64) error {
 	err := h.await(ctx, "the processes that send messages to know the way back", func(ctx context.Context) (holds []Hold, err error) {
 		v, err := h.look(ctx, target)
@@ -74,16 +73,16 @@ func (h *Handover) producers(ctx context.Context, target Target, epoch int64) er
 	return err
 }
 
-// emptied follows what is left of several subscriptions.
+// emptied tracks the remaining messages of several subscriptions.
 type emptied map[mq.Subscription]*rest
 
-// has reports whether the coloured groups of a subscription own nothing any more.
+// has reports whether the coloured groups of a subscription no longer own any messages.
 func (e emptied) has(v *view, it item) bool {
 	r := e[it.sub]
 	return StateOf(v.history, it.sub) == Prepared || r != nil && r.empty()
 }
 
-// emptied looks once at what is left.
+// emptied runs one check for remaining messages.
 func (h *Handover) emptied(ctx context.Context, target Target, empty emptied) (holds []Hold, err error) {
 	v, err := h.look(ctx, target)
 	if err != nil {
@@ -107,7 +106,7 @@ func (h *Handover) emptied(ctx context.Context, target Target, empty emptied) (h
 	return holds, nil
 }
 
-// look takes in what the brokers say now of a subscription's groups, and says what is left.
+// look evaluates one check of a subscription's groups and returns the messages that remain.
 func (e emptied) look(it item, groups []Group, delayed map[string]int64) []Hold {
 	r := e[it.sub]
 	if r == nil {

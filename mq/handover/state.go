@@ -8,18 +8,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// State is where a subscription stands between one consumer group and three.
+// State is the state of a subscription during the migration between one consumer group and three.
 type State string
 
-// States, in the order in which a subscription goes through them.
+// The states, in the order of a migration.
 const (
-	Single    State = "single"    // the base group handles everything
-	Prepared  State = "prepared"  // the coloured groups are there and run; everything is base's
+	Single    State = "single"    // the base group handles all messages
+	Prepared  State = "prepared"  // processes run the coloured groups; the base group still owns all messages
 	Colored   State = "coloured"  // a message belongs to the group of its colour
-	Returning State = "returning" // new messages are base's; the coloured groups finish what is theirs
+	Returning State = "returning" // the base group owns new messages; the coloured groups finish their own
 )
 
-// StateOf says where the history has a subscription.
+// StateOf returns the state of a subscription in the history.
 func StateOf(h *mq.History, sub mq.Subscription) State {
 	switch {
 	case h.IsOpen(sub):
@@ -32,64 +32,64 @@ func StateOf(h *mq.History, sub mq.Subscription) State {
 	return Single
 }
 
-// Status is what is known of a subscription.
+// Status is the status of a subscription.
 type Status struct {
 	Service string `json:"service" yaml:"service"`
 	Group   string `json:"group" yaml:"group"` // the base group
 	Topic   string `json:"topic" yaml:"topic"`
-	// Channel is the one whose decisions say which group a message belongs to; ""
-	// unless the state is Colored.
+	// Channel is the channel whose decisions assign messages to groups. It is empty unless the
+	// state is Colored.
 	Channel string `json:"channel,omitempty" yaml:"channel,omitempty"`
 	State   State  `json:"state" yaml:"state"`
-	// Groups are base, blue and green, as the brokers have them; none where only the
-	// history was asked.
+	// Groups contains the state of the base, blue and green groups on the brokers. It is empty if
+	// the brokers were not asked.
 	Groups []Group `json:"groups,omitempty" yaml:"groups,omitempty"`
-	// Holds say what stands in the way of the next step, or is wrong.
+	// Holds contains the blockers of the next step, and errors.
 	Holds []Hold `json:"holds,omitempty" yaml:"holds,omitempty"`
 }
 
-// Subscription returns what the status is about.
+// Subscription returns the subscription of the status.
 func (s *Status) Subscription() mq.Subscription {
 	return mq.Subscription{Group: s.Group, Topic: s.Topic}
 }
 
-// Group is what the brokers say of one of a subscription's groups.
+// Group is the state of one of a subscription's groups on the brokers.
 type Group struct {
 	Name  string    `json:"name" yaml:"name"`
-	Color sdk.Color `json:"color" yaml:"color"` // [sdk.Neutral]: base, or a lane's
+	Color sdk.Color `json:"color" yaml:"color"` // [sdk.Neutral] for the base group and for groups of lanes
 	Lane  string    `json:"lane,omitempty" yaml:"lane,omitempty"`
-	// Missing names brokers that do not know the group.
+	// Missing contains the brokers that do not have the group.
 	Missing []string `json:"missing,omitempty" yaml:"missing,omitempty"`
 	Members []Member `json:"members" yaml:"members"`
-	// Queues are those of the topic, Retries those of messages whose handler failed.
+	// Queues are the queues of the topic. Retries are the queues of messages whose handler failed.
 	Queues  []Queue `json:"queues" yaml:"queues"`
 	Retries []Queue `json:"retries,omitempty" yaml:"retries,omitempty"`
 }
 
 // Member is a client that consumes for a group.
 type Member struct {
-	Client string    `json:"client" yaml:"client"` // its id at the brokers
+	Client string    `json:"client" yaml:"client"` // client ID on the brokers
 	Color  sdk.Color `json:"color" yaml:"color"`
 	Lane   string    `json:"lane,omitempty" yaml:"lane,omitempty"`
-	// Stranger says that it does not run this SDK: it handles every message that it
-	// gets, whoever owns it.
+	// Stranger means that the client does not use this SDK. It handles every message that it
+	// receives, even if another group owns it.
 	Stranger bool `json:"stranger,omitempty" yaml:"stranger,omitempty"`
 }
 
-// Queue is how far a group is in one queue.
+// Queue is the progress of a group in one queue.
 type Queue struct {
 	Name string `json:"name" yaml:"name"` // such as "queue 3 of orders on broker-a"
 	Next int64  `json:"next" yaml:"next"` // offset of the next message for the group
-	End  int64  `json:"end" yaml:"end"`   // offset of the next message that is sent
-	// Unread says that the group has committed no offset: Next is then the first
-	// message that is there.
+	End  int64  `json:"end" yaml:"end"`   // offset of the next message that will be sent
+	// Unread means that the group has not committed an offset. Next is then the first existing
+	// message.
 	Unread bool `json:"unread,omitempty" yaml:"unread,omitempty"`
 }
 
 func (q *Queue) waiting() int64 { return max(0, q.End-q.Next) }
 
-// Waiting is how many messages of the group are not confirmed, foreign ones and
-// retries included.
+// Waiting returns the number of unconfirmed messages in the group's queues, including retries and
+// messages that the group does not own.
 func (g *Group) Waiting() (n int64) {
 	for _, queues := range [][]Queue{g.Queues, g.Retries} {
 		for _, q := range queues {
@@ -99,7 +99,7 @@ func (g *Group) Waiting() (n int64) {
 	return n
 }
 
-// Lanes returns the lanes that have a member in the group, by name.
+// Lanes returns the names of the lanes that have a member in the group, sorted.
 func (g *Group) Lanes() (names []string) {
 	for _, m := range g.Members {
 		if m.Lane != "" && !slices.Contains(names, m.Lane) {
@@ -110,7 +110,7 @@ func (g *Group) Lanes() (names []string) {
 	return names
 }
 
-// Strangers is how many members do not run this SDK.
+// Strangers returns the number of members that do not use this SDK.
 func (g *Group) Strangers() (n int) {
 	for _, m := range g.Members {
 		if m.Stranger {
@@ -120,17 +120,17 @@ func (g *Group) Strangers() (n int) {
 	return n
 }
 
-// Hold is one thing that stands in the way.
+// Hold is one blocker: something that a step waits for.
 type Hold struct {
 	Service string `json:"service,omitempty" yaml:"service,omitempty"`
 	Group   string `json:"group,omitempty" yaml:"group,omitempty"`
-	// Host and Process are of a process that is behind.
+	// Host and Process identify a process that does not follow the history yet.
 	Host    string `json:"host,omitempty" yaml:"host,omitempty"`
 	Process string `json:"process,omitempty" yaml:"process,omitempty"`
 	Detail  string `json:"detail" yaml:"detail"`
 }
 
-// String says it in one line.
+// String returns the blocker as one line of text.
 func (h Hold) String() string {
 	where := h.Service
 	if h.Host != "" {

@@ -10,15 +10,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 )
 
-// HeldError says that a step waited in vain, and for what.
+// HeldError is returned by a step that waited until its timeout. It contains the blockers.
 type HeldError struct {
-	What  string // it waited for
+	What  string // condition that the step waited for
 	After time.Duration
 	Holds []Hold
-	Cause error // why nothing newer is known, or who ended the wait; nil: neither
+	Cause error // error of the last check, or why the context ended; nil if neither applies
 }
 
-// mostHolds is how many holds an error names.
+// mostHolds is the maximum number of blockers in the text of an error.
 const mostHolds = 20
 
 // Error implements error.
@@ -41,8 +41,8 @@ func (e *HeldError) Error() string {
 // Unwrap returns the cause.
 func (e *HeldError) Unwrap() error { return e.Cause }
 
-// await calls look until nothing holds. An error of look is borne until the limit:
-// Nacos or a broker may be back before.
+// await calls look until it returns no blockers. It tolerates errors of look until the timeout,
+// because Nacos or a broker may become available again.
 func (h *Handover) await(ctx context.Context, what string, look func(context.Context) ([]Hold, error)) error {
 	began := time.Now()
 	limit, cancel := context.WithTimeout(ctx, h.cfg.timeout)
@@ -71,10 +71,10 @@ func (h *Handover) await(ctx context.Context, what string, look func(context.Con
 	}
 }
 
-// askers is how many subscriptions are asked about at the same time.
+// askers is the maximum number of subscriptions that are read from the brokers at the same time.
 const askers = 8
 
-// ask returns what the brokers say of each subscription.
+// ask reads the groups of each subscription from the brokers.
 func (h *Handover) ask(ctx context.Context, items []item) ([][]Group, error) {
 	all, errs := make([][]Group, len(items)), make([]error, len(items))
 	var wg sync.WaitGroup

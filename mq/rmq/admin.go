@@ -7,17 +7,17 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Admin makes topics and groups on the brokers behind some name servers. Its
-// methods may be called concurrently. Managed RocketMQ may refuse them to clients:
-// create topics and groups on its console then.
+// Admin creates topics and consumer groups on the brokers of a RocketMQ cluster. Its methods may be
+// called concurrently. Managed RocketMQ services may refuse these requests from clients; create
+// topics and groups in their console instead.
 type Admin struct{ cluster *remoting.Cluster }
 
-// NewAdmin returns an admin; close it at the end.
+// NewAdmin returns an Admin for the cluster of the name servers. Close it after use.
 func NewAdmin(nameServers []string, credentials primitive.Credentials) (*Admin, error) {
 	if len(nameServers) == 0 {
 		return nil, errors.New("RocketMQ needs a name server")
@@ -33,11 +33,10 @@ func credentials(c primitive.Credentials) remoting.Credentials {
 	return remoting.Credentials{AccessKey: c.AccessKey, SecretKey: c.SecretKey, SecurityToken: c.SecurityToken}
 }
 
-// Close ends the connections.
+// Close closes the connections.
 func (a *Admin) Close() { a.cluster.Close() }
 
-// EnsureTopic creates a topic with so many queues on each broker that does not
-// have it.
+// EnsureTopic creates a topic with the given number of queues on each broker that does not have it.
 func (a *Admin) EnsureTopic(ctx context.Context, topic string, queues int) error {
 	brokers, err := a.brokers(ctx)
 	if err != nil {
@@ -63,13 +62,13 @@ func (a *Admin) EnsureGroup(ctx context.Context, group string) error {
 	return a.cluster.EnsureGroup(ctx, brokers, group, "")
 }
 
-// Prepare makes the coloured groups of subscriptions, with the settings of the
-// base group, which has to be there, on all brokers of the topic. A group that has
-// not read the topic before begins at the end of each queue: what is there is
-// base's. It has to be done before the subscription is opened ([mq.History.Open]):
-// the groups then miss no message of the new epoch. Queues that are added later are
-// read from their beginning: what is there may be theirs. Doing it again changes
-// nothing.
+// Prepare creates the coloured groups of subscriptions on all brokers of the topic, with the
+// settings of the base group. The base group must exist. A coloured group that has never read the
+// topic begins at the end of each queue, because the base group owns the existing messages.
+//
+// Call Prepare before you open a subscription with [mq.History.Open], so that the groups miss no
+// message of the new epoch. The groups read queues that are added later from the beginning, because
+// they may own messages in them. Repeated calls change nothing.
 func (a *Admin) Prepare(ctx context.Context, subs ...mq.Subscription) error {
 	for _, sub := range subs {
 		if err := a.prepare(ctx, sub); err != nil {
@@ -80,6 +79,11 @@ func (a *Admin) Prepare(ctx context.Context, subs ...mq.Subscription) error {
 }
 
 func (a *Admin) prepare(ctx context.Context, sub mq.Subscription) error {
+	for _, color := range sdk.Colors { // check all names before the first change
+		if err := remoting.CheckGroupName(mq.GroupOf(sub.Group, color)); err != nil {
+			return err
+		}
+	}
 	route, err := a.cluster.Route(ctx, sub.Topic)
 	if err != nil {
 		return err
@@ -89,23 +93,45 @@ func (a *Admin) prepare(ctx context.Context, sub mq.Subscription) error {
 	}
 	for _, color := range sdk.Colors {
 		group := mq.GroupOf(sub.Group, color)
-		refused := errors.Join(
-			a.cluster.EnsureGroup(ctx, route.Brokers, group, sub.Group),
-			// It comes with the first retry otherwise, and members find it up to 20 s later.
-			a.cluster.EnsureTopic(ctx, route.Brokers, retryTopic(group), 1),
-		)
+		forbidden, err := a.ensureGroup(ctx, route.Brokers, group, sub.Group)
+		if err != nil {
+			return err
+		}
 		if err := a.begin(ctx, group, route.Queues); err != nil {
-			return errors.Join(err, refused)
+			return errors.Join(err, forbidden)
 		}
 	}
-	return nil // a broker that lets nobody create groups has them by other means
+	return nil
 }
 
-// begin commits the ends of all queues for a group that has read none of them. A
-// group that has read one was prepared before: the others came later, or that call
-// was cut short and their messages are skipped one by one.
+// ensureGroup creates a consumer group and its retry topic, with the settings of the group like.
+// Without this call, the first retry creates the topic, and members read retries up to 20 s later.
+//
+// forbidden is the error of a broker that does not allow clients to create groups. The operator is
+// expected to create the group on such a broker. The caller returns forbidden together with the
+// error of the first commit that fails because the group is missing.
+func (a *Admin) ensureGroup(ctx context.Context, brokers []remoting.Broker, group, like string) (forbidden, err error) {
+	if err := remoting.CheckGroupName(group); err != nil {
+		return nil, err
+	}
+	if err := a.cluster.EnsureGroup(ctx, brokers, group, like); remoting.IsForbidden(err) {
+		forbidden = err
+	} else if err != nil {
+		return nil, err
+	}
+	err = a.cluster.EnsureRetryTopic(ctx, brokers, group)
+	if remoting.IsForbidden(err) && !errors.Is(err, remoting.ErrRetriesUnread) {
+		return errors.Join(forbidden, err), nil
+	}
+	return forbidden, err
+}
+
+// begin commits the end of each queue for a group that has read none of them. If the group has read
+// a queue, it was prepared before. The other queues are then new, or the earlier call was
+// interrupted and the group skips their messages one by one.
 func (a *Admin) begin(ctx context.Context, group string, queues []remoting.Queue) error {
-	ends, err := a.ends(ctx, queues) // first: who reads none now owns nothing of what is before them
+	// Read the ends first: a group that has read no queue now owns no message before them.
+	ends, err := a.ends(ctx, queues)
 	if err != nil {
 		return err
 	}
@@ -117,11 +143,11 @@ func (a *Admin) begin(ctx context.Context, group string, queues []remoting.Queue
 	return a.commit(ctx, group, ends)
 }
 
-// Skip has the coloured groups of subscriptions go on at the end of each queue, with
-// what is sent from now on. It is for groups that own nothing of what is there, such
-// as those that were used before and were given up: they would read all that has come
-// since only to pass it over. A group that has members stays where it is: somebody
-// else has prepared it meanwhile, and it may own messages by now.
+// Skip moves the coloured groups of subscriptions to the end of each queue, so that they read only
+// new messages. Use it for groups that own none of the existing messages, such as groups of an
+// earlier migration that were retired: they would otherwise read all messages since then only to
+// skip them. Skip does not move a group that has members: another operator has prepared it in the
+// meantime, and it may already own messages.
 func (a *Admin) Skip(ctx context.Context, subs ...mq.Subscription) error {
 	for _, sub := range subs {
 		route, err := a.cluster.Route(ctx, sub.Topic)
@@ -138,7 +164,7 @@ func (a *Admin) Skip(ctx context.Context, subs ...mq.Subscription) error {
 }
 
 func (a *Admin) skip(ctx context.Context, group string, route *remoting.Route) error {
-	ends, err := a.ends(ctx, route.Queues) // first, as in begin
+	ends, err := a.ends(ctx, route.Queues) // before the check, as in begin
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package rmq_test
 import (
 	"context"
 	"fmt"
-	"os"
 	"sync"
 	"testing"
 
@@ -11,19 +10,21 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// tally is which colours messages name: by what they carry, and by what the calls
-// of their handlers go by.
+// tally counts the colours of messages: the colour that each message carries and the colour that
+// the calls of its handler use.
 type tally struct {
 	mu             sync.Mutex
 	handled        int
 	carried, calls map[sdk.Color]int
-	wrong          []string // messages of another process or group than they should be of
+	wrong          []string // messages that the wrong process or group handled
 }
 
 func (y *tally) handler(process sdk.Color) rmq.Handler {
@@ -51,15 +52,12 @@ func (y *tally) handler(process sdk.Color) rmq.Handler {
 	}
 }
 
-// Messages that were queued as blue are handled after blue was drained: still by
-// the blue group, which green runs, and no call of their handlers goes to blue.
+// Messages of blue that were queued before blue was drained are still handled by the blue group.
+// Green now runs the group, and the calls of the handlers do not go to blue.
 func TestBacklogOfDrainedColor(t *testing.T) { withEach(t, testBacklogOfDrainedColor) }
 
 func testBacklogOfDrainedColor(t *testing.T, k kind) {
-	messages := 1000
-	if os.Getenv("BLUEGREEN_LEDGER_LONG") == "1" {
-		messages = 10_000
-	}
+	messages := soak.Pick(200, 10_000)
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
 	if err := newAdmin(t, s).Prepare(t.Context(), stockOrders); err != nil {
 		t.Fatal(err)
@@ -71,7 +69,7 @@ func testBacklogOfDrainedColor(t *testing.T, k kind) {
 
 	y := &tally{carried: map[sdk.Color]int{}, calls: map[sdk.Color]int{}}
 	ready(t, 18, startProcess(t, k, s, source, sdk.Blue, y.handler(sdk.Blue)), startProcess(t, k, s, source, sdk.Green, y.handler(sdk.Green)))
-	eventually(t, "the backlog is handled", func() bool {
+	eventually.True(t, "the backlog is handled", func() bool {
 		y.mu.Lock()
 		defer y.mu.Unlock()
 		return y.handled >= messages
@@ -90,7 +88,7 @@ func testBacklogOfDrainedColor(t *testing.T, k kind) {
 	}
 }
 
-// queueBlue sends messages of requests that were decided for blue while it served.
+// queueBlue sends messages of requests that were decided for blue while blue was in service.
 func queueBlue(t *testing.T, s *rocketmq.Server, h *mq.History, n int) {
 	t.Helper()
 	tracer := newTracer(t, "mail", channel("a", 50, "stock", "mail"))

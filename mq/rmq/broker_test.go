@@ -15,18 +15,19 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// handled is what a consumer's handler saw of one message.
+// handled contains the values that a handler saw for one message.
 type handled struct {
 	epoch, sentAs, holds string
 	span                 trace.SpanContext
 }
 
-// inbox is what was handled since it was emptied.
+// inbox contains the messages handled since the last call of empty.
 type inbox struct {
 	mu  sync.Mutex
 	all []handled
@@ -50,7 +51,7 @@ func (b *inbox) empty() {
 	b.all = nil
 }
 
-// committer is a listener of transactions that commits.
+// committer is a transaction listener that commits.
 type committer struct{}
 
 func (committer) ExecuteLocalTransaction(*primitive.Message) primitive.LocalTransactionState {
@@ -61,9 +62,10 @@ func (committer) CheckLocalTransaction(*primitive.MessageExt) primitive.LocalTra
 	return primitive.CommitMessageState
 }
 
-// With the real client, what every form of sending writes reaches the handler:
-// the request's decisions, corrected, and its trace.
+// With the real client, all forms of sending deliver the request's corrected decisions and its
+// trace to the handler.
 func TestThroughABroker(t *testing.T) {
+	t.Parallel()
 	server := rocketmq.RunT(t, rocketmq.WithTopic("orders", 2), rocketmq.WithGroup("stock"),
 		rocketmq.WithDelayLevels(time.Millisecond, time.Millisecond, 10*time.Millisecond))
 	names := primitive.NewPassthroughResolver([]string{server.NameServerAddr()})
@@ -100,9 +102,9 @@ func TestThroughABroker(t *testing.T) {
 			box.empty()
 			p := startProducers(t, sender, names, form.name)
 			if err := form.send(ctx, p); err != nil && !strings.HasPrefix(form.call, "request") {
-				t.Fatal(err) // nobody answers a request: it times out
+				t.Fatal(err) // a request gets no reply and times out
 			}
-			eventually(t, fmt.Sprintf("%d messages", form.messages), func() bool { return len(box.list()) >= form.messages })
+			eventually.True(t, fmt.Sprintf("%d messages", form.messages), func() bool { return len(box.list()) >= form.messages })
 			for _, got := range box.list() {
 				if got.epoch != "1.aaaaaaaa" || got.sentAs != "#7~a:b:16" || got.holds != "#7~a:g:17" {
 					t.Errorf("epoch %q, sent as %q, holds %q", got.epoch, got.sentAs, got.holds)
@@ -118,8 +120,8 @@ func TestThroughABroker(t *testing.T) {
 	}
 }
 
-// startProducers starts both producers of the client, wrapped. Each has a client
-// of its own.
+// startProducers starts a plain producer and a transaction producer, both wrapped. Each has its own
+// client.
 func startProducers(t *testing.T, m *rmq.Messages, names primitive.NsResolver, form string) producers {
 	t.Helper()
 	options := func(kind string) []producer.Option {
@@ -143,19 +145,4 @@ func startProducers(t *testing.T, m *rmq.Messages, names primitive.NsResolver, f
 		_ = transaction.Shutdown()
 	})
 	return producers{m.Producer(plain), m.TransactionProducer(transaction)}
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	const limit = 2 * time.Minute
-	deadline := time.After(limit)
-	for !holds() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("not within %v: %s", limit, what)
-		}
-	}
 }

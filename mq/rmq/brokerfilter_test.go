@@ -15,20 +15,21 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// owned is the judge of a group.
+// owned returns the judge of a group.
 func owned(h *mq.History, group string) mq.Judge {
 	return func(_ context.Context, _ string, s mq.Stamp) (bool, error) {
 		return mq.GroupOf("stock", mq.Owner(h, stockOrders, s).Color) == group, nil
 	}
 }
 
-// stamped returns a message for each text, of the history's epoch.
+// stamped returns a message for each text, with the history's epoch.
 func stamped(h *mq.History, texts ...string) (all []*primitive.Message) {
 	for i, text := range texts {
 		m := primitive.NewMessage("orders", fmt.Appendf(nil, "%s %d", text, i))
@@ -41,8 +42,9 @@ func stamped(h *mq.History, texts ...string) (all []*primitive.Message) {
 
 func repeated(n int, texts ...string) []string { return slices.Repeat(texts, n) }
 
-// With the filter each group fetches what it owns, and confirms the rest; without,
-// everything; and it does without where the broker has none, and says so once.
+// With the filter, each group fetches only the messages that it owns and confirms the others.
+// Without the filter, it fetches all messages. If the broker does not support the filter, the
+// driver works without it and logs this once.
 func TestBrokerFilter(t *testing.T) { withEach(t, testBrokerFilter) }
 
 func testBrokerFilter(t *testing.T, k kind) {
@@ -69,14 +71,15 @@ func testBrokerFilter(t *testing.T, k kind) {
 			}
 			p := newSender(t, s)
 			for _, m := range stamped(h, repeated(30, "#7~b:b:1", "#7~a:b:1", "#7~a:g:1")...) {
-				m.WithProperty(tracing.Key, strings.Replace(m.GetProperty(tracing.Key), "b:b:1", "c:r:1", 1)) // of base: cut or of none
+				// These belong to base: the decision is invalid.
+				m.WithProperty(tracing.Key, strings.Replace(m.GetProperty(tracing.Key), "b:b:1", "c:r:1", 1))
 				if _, err := p.SendSync(t.Context(), m); err != nil {
 					t.Fatal(err)
 				}
 			}
-			eventually(t, "all handled", func() bool { n, _ := box.count(); return n == 90 })
+			eventually.True(t, "all handled", func() bool { n, _ := box.count(); return n == 90 })
 			for _, m := range members {
-				eventually(t, "all fetched", func() bool { s := m.Stats(); return s.Owned+s.Skipped >= tt.fetched })
+				eventually.True(t, "all fetched", func() bool { s := m.Stats(); return s.Owned+s.Skipped >= tt.fetched })
 				leave(t, m)
 				if got, want := m.Stats(), (mq.MemberStats{Owned: 30, Skipped: tt.fetched - 30}); got != want {
 					t.Errorf("%+v, want %+v", got, want)
@@ -89,7 +92,8 @@ func testBrokerFilter(t *testing.T, k kind) {
 	}
 }
 
-// A member that leaves confirms what it had not to fetch, as far as the client got.
+// A member that leaves also confirms the messages that the broker filtered out, up to the offset
+// that the client reached.
 func TestBrokerFilterOffsets(t *testing.T) { withEach(t, testBrokerFilterOffsets) }
 
 func testBrokerFilterOffsets(t *testing.T, k kind) {
@@ -108,9 +112,9 @@ func testBrokerFilterOffsets(t *testing.T, k kind) {
 			t.Fatal(err)
 		}
 	}
-	for range 100 { // who leaves during the pull that passes over them leaves that to the next member
+	for range 100 { // a member that leaves during the pull that passes over them leaves them to the next member
 		m := join(t, d, "stock__blue", owned(h, "stock__blue"))
-		eventually(t, "blue's are handled", func() bool { n, _ := box.count(); return n == 2 })
+		eventually.True(t, "blue's are handled", func() bool { n, _ := box.count(); return n == 2 })
 		pause := time.NewTimer(50 * time.Millisecond)
 		<-pause.C
 		leave(t, m)
@@ -129,8 +133,9 @@ func testBrokerFilterOffsets(t *testing.T, k kind) {
 	}
 }
 
-// The process's first join of base waits for the history.
+// The first join of the base group waits for the history.
 func TestBrokerFilterWaitsForHistory(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithPropertyFilter(), rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
 	if err := newAdmin(t, s).Prepare(t.Context(), stockOrders); err != nil {
 		t.Fatal(err)
@@ -161,7 +166,7 @@ func TestBrokerFilterWaitsForHistory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "all handled", func() bool { n, _ := box.count(); return n == 60 })
+	eventually.True(t, "all handled", func() bool { n, _ := box.count(); return n == 60 })
 	for _, g := range runner.Status().Groups {
 		if g.Name == "stock" && (g.Stats != mq.MemberStats{Owned: 20, InFlight: g.Stats.InFlight}) {
 			t.Errorf("base: %+v, want 20 owned and nothing else fetched", g.Stats)
@@ -169,7 +174,7 @@ func TestBrokerFilterWaitsForHistory(t *testing.T) {
 	}
 }
 
-// slowSource has the history later than the rules.
+// slowSource returns the history later than the rules.
 type slowSource struct {
 	sdk.Source
 	release chan struct{}
@@ -186,7 +191,7 @@ func (s *slowSource) Load(ctx context.Context, id string) (string, error) {
 	return s.Source.Load(ctx, id)
 }
 
-// lines are what was logged.
+// lines is a log.
 type lines struct {
 	mu  sync.Mutex
 	all bytes.Buffer

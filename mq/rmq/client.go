@@ -8,13 +8,13 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 )
 
-// push is the client's push consumer. Its type cannot be named; what is used of it
-// beyond its interface comes as functions.
+// push is the client's push consumer. Its type is not exported, so functions provide access to
+// everything beyond its interface.
 type push struct {
 	pushConsumer
 	read  func() map[primitive.MessageQueue]progress
 	quiet func()
-	most  int // tries
+	most  int // maximum number of attempts for a message
 }
 
 type pushConsumer interface {
@@ -41,36 +41,44 @@ func newClient(options []consumer.Option) (client, error) {
 
 func (p push) tries() int { return p.most }
 
-// silence ends the client's heartbeats: when it returns, the last one is answered,
-// and no other follows.
+// silence stops the client's heartbeats. When it returns, the broker has answered the last
+// heartbeat and no other follows.
 func (p push) silence() { p.quiet() }
 
-// heart is what is used of the client inside of a consumer.
+// heart contains the used methods of the client inside a consumer.
 type heart interface {
 	UnregisterConsumer(group string)
 	SendHeartbeatToAllBrokerWithLock()
 }
 
-// heartOf returns how to silence a consumer. Shutdown closes the connection while a
-// heartbeat may be under way: a broker that is slow takes it up after the end of the
-// connection, and lists the member for two more minutes, with queues. The client has
-// what is needed, the end of the consumer's heartbeats and a lock that each holds
-// until it is answered, but does not show it.
+// heartOf returns a function that stops the heartbeats of a consumer. The client's Shutdown closes
+// the connection even if a heartbeat is in progress. A slow broker then processes the heartbeat
+// after the connection has closed, and lists the member, with queues, for two more minutes. To
+// prevent this, the function removes the consumer from the client's heartbeats and waits for the
+// lock that the client holds until a heartbeat is answered. The client does not export either,
+// hence the reflection.
 func heartOf(c any) func() {
-	field := reflect.ValueOf(c).Elem().FieldByName("client")
-	if !field.IsValid() {
-		return func() {}
-	}
-	shown := reflect.NewAt(field.Type(), unsafe.Pointer(field.UnsafeAddr())).Elem() //nolint:gosec // a field of that very type
-	client, ok := reflect.TypeAssert[heart](shown)
-	if !ok {
+	client := innerOf(c)
+	if client == nil {
 		return func() {}
 	}
 	group := reflect.ValueOf(c).Elem().FieldByName("consumerGroup").String()
 	return func() {
 		client.UnregisterConsumer(group)
-		client.SendHeartbeatToAllBrokerWithLock() // of nobody: it only waits for the lock
+		client.SendHeartbeatToAllBrokerWithLock() // the heartbeat contains no consumer; the call only waits for the lock
 	}
+}
+
+// innerOf returns the client inside a consumer, or nil if this version of rocketmq-client-go does
+// not have it in the expected field.
+func innerOf(c any) heart {
+	field := reflect.ValueOf(c).Elem().FieldByName("client")
+	if !field.IsValid() {
+		return nil
+	}
+	shown := reflect.NewAt(field.Type(), unsafe.Pointer(field.UnsafeAddr())).Elem() //nolint:gosec // a field of that very type
+	client, _ := reflect.TypeAssert[heart](shown)
+	return client
 }
 
 func (p push) progress() map[primitive.MessageQueue]progress { return p.read() }

@@ -17,39 +17,35 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 )
 
-// envCycles is how often a member joins and leaves in TestCycles.
-const (
-	envCycles     = "BLUEGREEN_MQ_CYCLES"
-	defaultCycles = 30
-)
-
-// run is one handling of a message.
+// run is one call of the handler for a message.
 type run struct {
-	member     int // 0 is the stayer
+	member     int // 0 is the permanent member
 	queue      int
 	offset     int64
 	start, end time.Time
 }
 
-// book is who handled what, and when each member was gone.
+// book records the calls of all handlers and the time at which each member left.
 type book struct {
 	mu      sync.Mutex
 	runs    map[string][]run
 	handled map[int]int
 	leaves  map[int]time.Time
-	commits map[int]map[int]int64 // what a member committed when it left, by queue
+	commits map[int]map[int]int64 // offsets that a member committed when it left, by queue
 }
 
 func newBook() *book {
 	return &book{runs: map[string][]run{}, handled: map[int]int{}, leaves: map[int]time.Time{}, commits: map[int]map[int]int64{}}
 }
 
-// leave lets a member leave, and returns how long it took. It is gone from when it
-// has begun to commit, which a consumer of the client does on a connection of its own.
+// leave ends a membership and returns the duration of Leave. The member counts as gone from its
+// first final commit. A consumer of the client sends this commit on a separate connection.
 func (b *book) leave(t *testing.T, s *rocketmq.Server, number int, m mq.Member) time.Duration {
 	t.Helper()
 	committed := map[int]int64{}
@@ -83,7 +79,7 @@ func (b *book) different() int {
 	return len(b.runs)
 }
 
-// handler takes up to 8 ms. It runs for who is a member then.
+// handler returns a handler that takes up to 8 ms. member returns the number of the current member.
 func (b *book) handler(member func() int) rmq.Handler {
 	return func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		r := run{member: member(), queue: msgs[0].Queue.QueueId, offset: msgs[0].QueueOffset, start: time.Now()}
@@ -101,11 +97,11 @@ func (b *book) handler(member func() int) rmq.Handler {
 	}
 }
 
-// repeated counts messages that were handled again. Most are by a rebalance: a
-// member got a queue of one that still worked on it. By a leave are those that its
-// member handled, at the end or before, and did not confirm. late counts those of
-// the former that began when the member was gone: by who had begun to take its
-// queue while it was there.
+// repeated counts messages that were handled more than once. joins counts repetitions by a
+// rebalance: a member got a queue while its previous member still handled messages of it. late
+// counts repetitions of this kind that began after the previous member was gone, because the next
+// member had started to take over the queue before. leaves counts messages that a member handled
+// but did not confirm when it left.
 func (b *book) repeated() (joins, late, leaves int, which []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -130,16 +126,13 @@ func (b *book) repeated() (joins, late, leaves int, which []string) {
 	return joins, late, leaves, which
 }
 
-// Members join and leave under load, beside one that stays: nothing is lost,
-// nothing is handled again because somebody left, and the process lives. With
-// QueueLock nothing is handled again at all.
+// Members join and leave under load while one member stays. No message is lost, no message is
+// repeated because a member left, and the process does not crash. With QueueLock, no message is
+// repeated at all.
 func TestCycles(t *testing.T) { withEach(t, testCycles) }
 
 func testCycles(t *testing.T, k kind) {
-	cycles := defaultCycles
-	if n, err := strconv.Atoi(os.Getenv(envCycles)); err == nil {
-		cycles = n
-	}
+	cycles := soak.Pick(10, 200)
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
 	b := newBook()
 	join(t, k.newDriver(t, s, b.handler(func() int { return 0 })), "stock", all)
@@ -152,14 +145,14 @@ func testCycles(t *testing.T, k kind) {
 	for i := 1; i <= cycles; i++ {
 		number.Store(int64(i))
 		m := join(t, d, "stock", all)
-		eventually(t, "messages for the newcomer", func() bool { return b.of(i) >= 10 })
+		eventually.True(t, "messages for the newcomer", func() bool { return b.of(i) >= 10 })
 		took = append(took, b.leave(t, s, i, m))
 		if i%20 == 0 {
 			t.Logf("%d cycles: %d goroutines more, %d sockets", i, runtime.NumGoroutine()-begin, sockets())
 		}
 	}
 	stop()
-	eventually(t, "all handled", func() bool { return b.different() >= *sent })
+	eventually.True(t, "all handled", func() bool { return b.different() >= *sent })
 	if got := b.different(); got != *sent {
 		t.Errorf("%d different messages handled of %d sent", got, *sent)
 	}
@@ -167,7 +160,7 @@ func testCycles(t *testing.T, k kind) {
 	if leaves > 0 || k.queueLock && joins+late > 0 {
 		t.Errorf("%d messages handled again after a leave, %d others: %q", leaves, joins+late, which[:min(3, len(which))])
 	}
-	if len(b.commits) != cycles && !k.queueLock { // which commits after each pull
+	if len(b.commits) != cycles && !k.queueLock { // with QueueLock, members commit after each pull
 		t.Errorf("%d of %d members committed when they left", len(b.commits), cycles)
 	}
 	slices.Sort(took)
@@ -175,7 +168,7 @@ func testCycles(t *testing.T, k kind) {
 		cycles, *sent, joins, late, took[len(took)/2], took[len(took)*9/10], took[len(took)-1])
 }
 
-// startLoad sends messages at about 400 a second until stop is called.
+// startLoad sends up to 400 messages a second until stop is called.
 func startLoad(t *testing.T, s *rocketmq.Server) (sent *int, stop func()) {
 	t.Helper()
 	p := newSender(t, s)
@@ -199,8 +192,8 @@ func startLoad(t *testing.T, s *rocketmq.Server) (sent *int, stop func()) {
 	return sent, stop
 }
 
-// sockets returns how many the process has open, those of the server included; 0
-// where that cannot be seen.
+// sockets returns the number of open sockets of the process, including those of the server. It
+// returns 0 on systems without /proc.
 func sockets() (n int) {
 	files, _ := os.ReadDir("/proc/self/fd")
 	for _, f := range files {

@@ -2,7 +2,9 @@ package rmq_test
 
 import (
 	"context"
+	"fmt"
 	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,11 +13,12 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/producer"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// undecided is a transaction that ends when commit is closed.
+// undecided is a transaction listener that commits when commit is closed.
 type undecided struct {
 	committer
 
@@ -27,9 +30,31 @@ func (u undecided) ExecuteLocalTransaction(*primitive.Message) primitive.LocalTr
 	return primitive.CommitMessageState
 }
 
-// The way back to one group has to know what brokers hold back: messages with a delay,
-// and those of transactions that may still be committed.
+// Delayed also finds messages in delay levels beyond the broker's default ones.
+func TestManyDelayLevels(t *testing.T) {
+	t.Parallel()
+	const level = 25
+	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithDelayLevels(slices.Repeat([]time.Duration{time.Hour}, level)...))
+	p := newSender(t, s)
+	for i := range 40 {
+		m := primitive.NewMessage("orders", fmt.Append(nil, i))
+		m.WithProperty(tracing.Key, "a:b:17")
+		m.WithProperty(mq.KeyEpoch, "1.aaaaaaaa")
+		if _, err := p.SendSync(t.Context(), m.WithDelayTimeLevel(level)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	all := map[string]int64{}
+	err := newAdmin(t, s).Delayed(t.Context(), func(topic string, stamp *mq.Stamp, n int64) { all[topic+" "+stamp.Text] += n })
+	if err != nil || all["orders a:b:17"] != 40 {
+		t.Errorf("got %v, %v; want 40 messages of orders", all, err)
+	}
+}
+
+// The return to one group needs to know the messages that brokers hold back: delayed messages and
+// those of open transactions.
 func TestDelayed(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithDelayLevels(time.Hour))
 	a := newAdmin(t, s)
 	delayed := func() map[string]int64 {
@@ -68,12 +93,12 @@ func TestDelayed(t *testing.T) {
 	}
 
 	both := map[string]int64{"orders 1.aaaaaaaa a:b:17": 1, "orders 1.aaaaaaaa a:g:17": 1}
-	eventually(t, "both are held back", func() bool { return maps.Equal(delayed(), both) })
+	eventually.True(t, "both are held back", func() bool { return maps.Equal(delayed(), both) })
 	close(commit)
 	if err := <-ended; err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the transaction has ended", func() bool {
+	eventually.True(t, "the transaction has ended", func() bool {
 		return maps.Equal(delayed(), map[string]int64{"orders 1.aaaaaaaa a:b:17": 1})
 	})
 }

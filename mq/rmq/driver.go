@@ -13,73 +13,75 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/hooks"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Handler handles messages, as with the client alone. It gets one at a time.
+// Handler handles messages, as in the client. It receives one message at a time.
 type Handler = func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error)
 
-// Config is what a user sets of a consumer.
+// Config contains the settings of a consumer.
 type Config struct {
 	// Group is the name of the base group.
 	Group string
-	// NameServers are addresses, as host:port.
+	// NameServers contains addresses in the form host:port.
 	NameServers []string
-	// Credentials are for brokers with access control.
+	// Credentials are used for brokers with access control.
 	Credentials primitive.Credentials
-	// Options are the client's. Those for the group, the instance, the name servers
-	// and the credentials are set after them, from the above and anew for each
-	// membership. Unless they say otherwise, PullThresholdForQueue is
-	// [DefaultPullThreshold] and ConsumeTimeout [DefaultConsumeTimeout]. Coloured
-	// groups begin at the first message that is there; ConsumeFromWhere is for the
-	// base group. Interceptors see only messages that the handler gets, with its
-	// context.
+	// Options are options of the client. For each membership, the driver overrides the group, the
+	// instance, the name servers and the credentials. If the options do not set them,
+	// PullThresholdForQueue is [DefaultPullThreshold] and ConsumeTimeout is
+	// [DefaultConsumeTimeout]. ConsumeFromWhere applies only to the base group; coloured groups
+	// begin at the first message of a queue. Interceptors receive only messages that are passed to
+	// the handler, with the handler's context.
 	//
-	// Not possible are orderly and broadcast consumers, batches for the handler, a
-	// namespace (write it into the names, as in "ns%orders") and hooks for filters:
-	// see Hooks.
+	// Orderly and broadcasting consumers, batches for the handler and the namespace option are
+	// refused. Write the namespace into the names, as in "ns%orders". Pass filter hooks in Hooks.
 	Options []consumer.Option
-	// Hooks are asked which messages to leave out, of those that the group owns.
+	// Hooks filter the messages that the group owns.
 	Hooks []hooks.FilterMessageHook
-	// QueueLock makes members that pull by themselves in place of consumers of the
-	// client, each queue only while they hold the broker's lock of it. Then nothing is
-	// handled twice because a member joins or leaves: whoever gives a queue up ends
-	// what it has begun, commits and unlocks, and the next one waits for that. After a
-	// crash it is at least once, as ever. All members of a group must have it: consumers
-	// without do not look at locks.
+	// QueueLock replaces the consumers of the client with members that pull messages themselves. A
+	// member pulls a queue only while it holds the broker's lock for the queue. No message is then
+	// repeated because a member joins or leaves: a member that gives up a queue finishes the
+	// messages in work, commits and unlocks the queue, and the next member waits for the lock.
+	// After a crash, messages may be repeated as usual. All members of a group must set QueueLock,
+	// because other consumers ignore the locks.
 	//
-	// The options and the handler mean what they mean without it, with these
-	// differences. A queue has as many messages in work as one pull brings
-	// (PullBatchSize, or PullThresholdForQueue if that is less), and the next ones are
-	// pulled when all of them are over: a slow handler holds up its queue, and no other,
-	// and the other limits of what is in memory have no meaning.
-	// A message that failed and that the broker does not take back is handled again by
-	// the same member, and not confirmed. Offsets are committed after each pull. Only
-	// masters are read. Consoles cannot hand a message over by hand, reset offsets of
-	// members that run, or look into them.
+	// The options and the handler have the same meaning as without QueueLock, with these
+	// differences:
 	//
-	// When all members of a group were killed, their successors wait for up to a minute
-	// for the locks to expire: nobody is there who saw them go.
+	//   - A queue has at most one pull of messages in work: PullBatchSize, or PullThresholdForQueue
+	//     if it is lower. The next pull starts when all of them are done. So a slow handler blocks
+	//     its own queue, but no other queue. Other limits for messages in memory have no effect.
+	//   - If a handler fails and the broker refuses to take the message back, the same member
+	//     handles the message again and does not confirm it.
+	//   - Offsets are committed after each pull.
+	//   - Only master brokers are read.
+	//   - Consoles cannot push a message to a member, reset offsets of running members or inspect
+	//     them.
+	//
+	// If all members of a group were killed, their successors wait for up to a minute until the
+	// locks expire, because no remaining member noticed their end.
 	QueueLock bool
-	// BrokerFilter lets the brokers leave out messages that a group is certain not to
-	// own, by an SQL92 expression that each membership subscribes with; a selector of
-	// [Driver.Subscribe] becomes part of it. Who owns a message is decided as without:
-	// fewer that are not handled are fetched. What is left out of the base group's
-	// follows from the history, that of [Driver.Run] or else of [WithHistory], as it is
-	// at the join: of messages of later epochs all are fetched, until the process
-	// joins again.
+	// BrokerFilter lets the brokers filter out messages that a group is certain not to own. Each
+	// membership subscribes with an SQL92 expression for this, which includes the selector of
+	// [Driver.Subscribe]. The filter does not change the owner of a message. It only reduces the
+	// number of messages that are fetched and then skipped.
 	//
-	// It needs RocketMQ 5.0 or newer with enablePropertyFilter=true. If a broker says
-	// at the join that it cannot, the driver logs that, once, and does without.
+	// For the base group, the expression follows from the migration history at the time of the
+	// join. This is the history of [Driver.Run], or else of [WithHistory]. All messages of later
+	// epochs are fetched until the process joins again.
+	//
+	// BrokerFilter needs RocketMQ 5.1.3 or newer with enablePropertyFilter=true. If a broker
+	// refuses the expression at the join, the driver logs it once and works without the filter.
 	BrokerFilter bool
 }
 
-// Driver runs consumers of rocketmq-client-go as members of groups. Create one
-// with [Messages.Driver]. Its methods may be called concurrently.
+// Driver runs consumers of rocketmq-client-go as members of groups. Create one with
+// [Messages.Driver]. Its methods may be called concurrently.
 type Driver struct {
 	messages *Messages
 	config   Config
@@ -89,12 +91,13 @@ type Driver struct {
 	log      *slog.Logger
 	times    pullloop.Times
 
-	unfiltered sync.Once // logs that the brokers do not filter
+	unfiltered sync.Once // for the warning that the brokers do not filter
 
 	mu            sync.Mutex
-	joined        bool // once: no more subscriptions
+	joined        bool // a join has begun; no more subscriptions are accepted
 	subscriptions []subscription
-	follower      *mq.Follower // of Run
+	follower      *mq.Follower // set by Run
+	running       bool         // Run was called
 }
 
 var _ mq.Driver = (*Driver)(nil)
@@ -105,11 +108,11 @@ type subscription struct {
 	handler  Handler
 }
 
-// Driver returns a driver of consumers. Add subscriptions to it, let it run, and
-// close it when all memberships are left.
+// Driver returns a driver for consumers. Add subscriptions to it, run it, and close it after all
+// memberships have ended.
 //
 // In rocketmq-client-go, a panic in one of its goroutines ends the process unless
-// primitive.PanicHandler is set. If it is not, Driver sets one that logs.
+// primitive.PanicHandler is set. If it is not set, Driver sets a handler that logs the panic.
 func (m *Messages) Driver(c Config) (*Driver, error) {
 	if c.Group == "" || len(c.NameServers) == 0 {
 		return nil, errors.New("a RocketMQ consumer needs a group and a name server")
@@ -146,8 +149,8 @@ func handlePanics(log *slog.Logger) {
 	})
 }
 
-// Subscribe adds a topic, before the driver runs. A topic can be there once: two
-// handlers of one topic are two groups.
+// Subscribe adds a topic. Call it before the driver runs. Each topic can be added only once; a
+// second handler for a topic needs its own group.
 func (d *Driver) Subscribe(topic string, selector consumer.MessageSelector, h Handler) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -163,7 +166,7 @@ func (d *Driver) Subscribe(topic string, selector consumer.MessageSelector, h Ha
 	return nil
 }
 
-// Topics returns what is subscribed to, in the order in which it was.
+// Topics returns the subscribed topics in the order of the Subscribe calls.
 func (d *Driver) Topics() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -174,20 +177,20 @@ func (d *Driver) Topics() []string {
 	return all
 }
 
-// subscribed returns the subscriptions.
+// subscribed returns a copy of the subscriptions.
 func (d *Driver) subscribed() []subscription {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Clone(d.subscriptions)
 }
 
-// Close ends the driver's own connections. Leave all memberships before.
+// Close closes the driver's own connections. End all memberships first.
 func (d *Driver) Close() error {
 	d.cluster.Close()
 	return nil
 }
 
-// brokers returns those that the topics are on.
+// brokers returns the brokers that have the topics.
 func (d *Driver) brokers(ctx context.Context) (brokers []remoting.Broker, err error) {
 	for _, topic := range d.Topics() {
 		r, err := d.cluster.Route(ctx, topic)
@@ -225,5 +228,5 @@ func (d *Driver) Backlog(ctx context.Context, group string) (int64, error) {
 	return d.cluster.Backlog(ctx, group, append(d.Topics(), retryTopic(group))...)
 }
 
-// retryTopic returns where a group's messages go whose handler failed.
-func retryTopic(group string) string { return remoting.RetryPrefix + group }
+// retryTopic returns the topic for messages of the group that are retried after a failed handler.
+func retryTopic(group string) string { return remoting.RetryTopic(group) }

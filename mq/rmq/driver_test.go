@@ -16,14 +16,15 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// A member is listed when Join returns, gets what it owns, skips the rest, and is
-// listed no more after it left.
+// When Join returns, the brokers list the member. It handles the messages that it owns and skips
+// the others. After Leave the brokers no longer list it.
 func TestJoinAndLeave(t *testing.T) { withEach(t, testJoinAndLeave) }
 
 func testJoinAndLeave(t *testing.T, k kind) {
@@ -42,8 +43,8 @@ func testJoinAndLeave(t *testing.T, k kind) {
 	if err != nil || !slices.Equal(members, []sdk.Caller{{}}) || strangers != 0 {
 		t.Errorf("members %v and %d others, %v", members, strangers, err)
 	}
-	eventually(t, "40 handled", func() bool { n, _ := box.count(); return n == 40 })
-	eventually(t, "60 skipped", func() bool { return m.Stats().Skipped == 60 && !rmq.Holds(m) })
+	eventually.True(t, "40 handled", func() bool { n, _ := box.count(); return n == 40 })
+	eventually.True(t, "60 skipped", func() bool { return m.Stats().Skipped == 60 && !rmq.Holds(m) })
 	leave(t, m)
 	if want := (mq.MemberStats{Owned: 40, Skipped: 60}); m.Stats() != want {
 		t.Errorf("stats %+v, want %+v", m.Stats(), want)
@@ -53,7 +54,7 @@ func testJoinAndLeave(t *testing.T, k kind) {
 			t.Errorf("handled %s, which the group does not own", body)
 		}
 	}
-	eventually(t, "no member", func() bool { return len(s.Members("stock")) == 0 })
+	eventually.True(t, "no member", func() bool { return len(s.Members("stock")) == 0 })
 	if got := sumOf(s.Offsets("stock"), "orders"); got != 100 {
 		t.Errorf("%d of 100 committed", got)
 	}
@@ -69,8 +70,8 @@ func testJoinAndLeave(t *testing.T, k kind) {
 	}
 }
 
-// A group that owns nothing commits what it skips: without the last message of
-// each pull there would be no commit, and the backlog would grow for ever.
+// A group that owns none of the messages still commits their offsets. It can do so only because the
+// client gets the last message of each pull; otherwise the backlog would grow without limit.
 func TestForeignOnly(t *testing.T) { withEach(t, testForeignOnly) }
 
 func testForeignOnly(t *testing.T, k kind) {
@@ -78,16 +79,18 @@ func testForeignOnly(t *testing.T, k kind) {
 	box := &ledger{}
 	d := k.newDriver(t, s, box.handle)
 	newSender(t, s).send(t, "", numbered("other", 300)...)
-	var seen int64
-	for sumOf(s.Offsets("stock__blue"), "orders") < 300 { // who leaves during a pull leaves that to the next member
+	committed := func() int64 { return sumOf(s.Offsets("stock__blue"), "orders") }
+	// A member that leaves during a pull leaves its messages to the next member.
+	eventually.True(t, "all committed", func() bool {
+		left := 300 - committed()
 		m := join(t, d, "stock__blue", marked("mine"))
-		eventually(t, "something skipped", func() bool { return m.Stats().Skipped > 0 })
+		eventually.True(t, "the rest skipped", func() bool { return m.Stats().Skipped >= left && !rmq.Holds(m) })
 		leave(t, m)
-		seen += m.Stats().Skipped
-		if m.Stats().Owned != 0 || seen > 600 {
-			t.Fatalf("%d handled that the group does not own, %d of 300 skipped", m.Stats().Owned, seen)
+		if m.Stats().Owned != 0 {
+			t.Fatalf("%d handled that the group does not own", m.Stats().Owned)
 		}
-	}
+		return committed() == 300
+	})
 	if _, n := box.count(); n != 0 {
 		t.Errorf("%d handled that the group does not own", n)
 	}
@@ -150,7 +153,7 @@ func testTopicMissing(t *testing.T, k kind) {
 	}
 }
 
-// A message whose handler panics or fails comes again, to the same context.
+// A message is retried with the same context if its handler panics or fails.
 func TestHandlerFails(t *testing.T) { withEach(t, testHandlerFails) }
 
 func testHandlerFails(t *testing.T, k kind) {
@@ -172,7 +175,7 @@ func testHandlerFails(t *testing.T, k kind) {
 		})
 	m := join(t, d, "stock", marked("#7~a:b:16"))
 	newSender(t, s).send(t, "#7~a:b:16", "order")
-	eventually(t, "the third try", func() bool { return calls.Load() == 3 && m.Stats().InFlight == 0 })
+	eventually.True(t, "the third try", func() bool { return calls.Load() == 3 && m.Stats().InFlight == 0 })
 	leave(t, m)
 	if want := (mq.MemberStats{Owned: 3, Failed: 2}); m.Stats() != want {
 		t.Errorf("stats %+v, want %+v", m.Stats(), want)
@@ -187,7 +190,7 @@ func testHandlerFails(t *testing.T, k kind) {
 	}
 }
 
-// A message that is in the handler is under way in the process.
+// A message in the handler counts as in-flight work of the process.
 func TestCountsAsUnderWay(t *testing.T) { withEach(t, testCountsAsUnderWay) }
 
 func testCountsAsUnderWay(t *testing.T, k kind) {
@@ -208,10 +211,10 @@ func testCountsAsUnderWay(t *testing.T, k kind) {
 		t.Errorf("%d under way, %d in the handler; want 1", got, m.Stats().InFlight)
 	}
 	close(proceed)
-	eventually(t, "none under way", func() bool { return counter.InFlight(sdk.Green) == 0 })
+	eventually.True(t, "none under way", func() bool { return counter.InFlight(sdk.Green) == 0 })
 }
 
-// Leave waits for the handler that runs, and for no longer than its context.
+// Leave waits for the running handler, but only until its context ends.
 func TestHandlerOutlivesLeave(t *testing.T) { withEach(t, testHandlerOutlivesLeave) }
 
 func testHandlerOutlivesLeave(t *testing.T, k kind) {
@@ -243,13 +246,12 @@ func testHandlerOutlivesLeave(t *testing.T, k kind) {
 	}
 	box := &ledger{}
 	join(t, k.newDriver(t, s, box.handle), "stock", all)
-	eventually(t, "all ten at another member", func() bool { n, _ := box.count(); return n == 10 })
+	eventually.True(t, "all ten at another member", func() bool { n, _ := box.count(); return n == 10 })
 	close(proceed)
-	eventually(t, "no handler", func() bool { return m.Stats().InFlight == 0 })
+	eventually.True(t, "no handler", func() bool { return m.Stats().InFlight == 0 })
 }
 
-// A message whose owner is not known is neither handled nor confirmed, and does
-// not hold up who wants to leave.
+// A message without a known owner is neither handled nor confirmed, and it does not delay Leave.
 func TestHoldThenLeave(t *testing.T) { withEach(t, testHoldThenLeave) }
 
 func testHoldThenLeave(t *testing.T, k kind) {
@@ -261,7 +263,7 @@ func testHoldThenLeave(t *testing.T, k kind) {
 		return true, ctx.Err()
 	})
 	newSender(t, s).send(t, "", "early")
-	eventually(t, "held", func() bool { return m.Stats().Held == 1 })
+	eventually.True(t, "held", func() bool { return m.Stats().Held == 1 })
 	leave(t, m)
 	if want := (mq.MemberStats{}); m.Stats() != want {
 		t.Errorf("stats %+v, want none", m.Stats())
@@ -270,10 +272,10 @@ func testHoldThenLeave(t *testing.T, k kind) {
 		t.Errorf("committed up to %d", got)
 	}
 	join(t, d, "stock", all)
-	eventually(t, "handled by the next member", func() bool { n, _ := box.count(); return n == 1 })
+	eventually.True(t, "handled by the next member", func() bool { n, _ := box.count(); return n == 1 })
 }
 
-// Hooks of the user are asked about what the group owns; what they leave out is
+// The user's hooks receive the messages that the group owns. Messages that they reject are
 // confirmed.
 func TestUserHooks(t *testing.T) { withEach(t, testUserHooks) }
 
@@ -289,8 +291,8 @@ func testUserHooks(t *testing.T, k kind) {
 		Group: "stock", NameServers: []string{s.NameServerAddr()}, Hooks: []hooks.FilterMessageHook{odd},
 	}, box.handle)
 	m := join(t, d, "stock", marked("mine"))
-	eventually(t, "two", func() bool { n, _ := box.count(); return n == 2 })
-	eventually(t, "all looked at", func() bool { return m.Stats().Skipped == 2 && !rmq.Holds(m) })
+	eventually.True(t, "two", func() bool { n, _ := box.count(); return n == 2 })
+	eventually.True(t, "all looked at", func() bool { return m.Stats().Skipped == 2 && !rmq.Holds(m) })
 	leave(t, m)
 	if got := slices.Sorted(maps.Keys(box.seen)); !slices.Equal(got, []string{"a1", "a2"}) {
 		t.Errorf("handled %q", got)
@@ -346,7 +348,7 @@ func options(o ...consumer.Option) rmq.Config {
 	return rmq.Config{Group: "stock", NameServers: []string{"127.0.0.1:1"}, Options: o}
 }
 
-// SQL selectors fail at once where brokers do not support them.
+// Join fails at once if a broker does not support a SQL selector.
 func TestSelectorUnsupported(t *testing.T) { withEach(t, testSelectorUnsupported) }
 
 func testSelectorUnsupported(t *testing.T, k kind) {
@@ -363,7 +365,7 @@ func testSelectorUnsupported(t *testing.T, k kind) {
 	}
 }
 
-// Leave says so when the broker does not confirm the last offsets.
+// Leave returns an error if the broker does not confirm the last offsets.
 func TestCommitRefused(t *testing.T) { withEach(t, testCommitRefused) }
 
 func testCommitRefused(t *testing.T, k kind) {
@@ -376,7 +378,7 @@ func testCommitRefused(t *testing.T, k kind) {
 	}
 	s.RefuseRequests(rocketmq.CommitOffset, -1, rocketmq.SystemBusy)
 	newSender(t, s).send(t, "", "order")
-	eventually(t, "handled", func() bool { n, _ := box.count(); return n == 1 })
+	eventually.True(t, "handled", func() bool { n, _ := box.count(); return n == 1 })
 	if err := m.Leave(t.Context()); err == nil || !strings.Contains(err.Error(), "commit offset 1 of group stock") {
 		t.Errorf("got %v, want an error that names the commit", err)
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// A message carries its request's decisions; whoever gets it goes on with them,
-// in the colour that serves by then.
+// A message carries the decisions of its request. The receiver continues with them, corrected to
+// the colour that is in service by then.
 func Example() {
 	source, _ := sdk.NewMemorySource(&sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 20, State: sdk.Active, Services: []string{"stock"},
@@ -33,7 +33,7 @@ func Example() {
 	messages.Stamp(request, msg)
 	fmt.Println("sent:", msg.GetProperty(tracing.Key))
 
-	msg.WithProperty(tracing.Key, "#4711~checkout:b:12") // sent long ago; blue is drained since
+	msg.WithProperty(tracing.Key, "#4711~checkout:b:12") // sent long ago; blue was drained since
 	_, trail := messages.Receive(ctx, msg)
 	fmt.Println("handled:", trail.Text())
 	// Output:
@@ -41,7 +41,7 @@ func Example() {
 	// handled: #4711~checkout:g:20
 }
 
-// The producers of a process are wrapped where they are created.
+// Wrap the producers of a process where you create them.
 func ExampleMessages_Producer() {
 	var (
 		tracer  *tracing.Tracer    // of the process
@@ -56,7 +56,7 @@ func ExampleMessages_Producer() {
 	_, _ = orders.SendSync(context.Background(), primitive.NewMessage("orders", []byte("order 1")))
 }
 
-// A handler works in the context that Receive returns.
+// A handler uses the context that Receive returns.
 func ExampleMessages_Receive() {
 	var (
 		client   *sdk.Client

@@ -1,9 +1,17 @@
 package rmq
 
-import "github.com/bluegreen-go/bluegreen/mq"
+import (
+	"time"
 
-// Holds reports whether the client of a member has messages that are not over: it
-// confirms in goroutines of its own. What pulls by itself has none of them.
+	"github.com/bluegreen-go/bluegreen/mq"
+)
+
+// RetrySoon shortens the pause before a message is handled again if the broker does not take it
+// back.
+func RetrySoon(d *Driver) { d.times.Again = 20 * time.Millisecond }
+
+// Holds reports whether the client of a member has messages that are not completed, because it
+// confirms them in separate goroutines. A member with QueueLock never has any.
 func Holds(m mq.Member) bool {
 	of, ok := m.(*member)
 	if !ok {
@@ -17,7 +25,7 @@ func Holds(m mq.Member) bool {
 	return false
 }
 
-// Gated reports whether a member lets nothing in any more.
+// Gated reports whether a member no longer accepts messages.
 func Gated(m mq.Member) bool {
 	if of, ok := m.(*puller); ok {
 		return of.loop.Gated()
@@ -27,3 +35,11 @@ func Gated(m mq.Member) bool {
 	defer of.mu.Unlock()
 	return of.gated
 }
+
+// Beat sends a heartbeat of a push consumer and returns when the broker has answered it.
+func Beat(m mq.Member) {
+	innerOf(m.(*member).consumer.(push).pushConsumer).SendHeartbeatToAllBrokerWithLock()
+}
+
+// Runner returns the runner of a consumer, or nil before Start.
+func (c *Consumer) Runner() *mq.Runner { return c.runner.Load() }

@@ -11,14 +11,15 @@ func filters(f hooks.FilterMessageHook) []hooks.FilterMessageHook {
 	return []hooks.FilterMessageHook{f}
 }
 
-// filter is called by the pull of a queue with what it got, and returns what is
-// let in: the messages that the group owns. The last message is let in whatever it
-// is, and confirmed without the handler if it is not owned: the client commits
-// only by messages that it has let in.
+// filter is the client's filter hook. The client calls it with the messages of each pull of a
+// queue, and filter returns the messages that the client may process: those that the group owns. It
+// always returns the last message too, because the client commits offsets only for messages that it
+// has processed. If the group does not own that message, it is confirmed without a call of the
+// handler.
 //
-// Once the member leaves, filter blocks until the consumer is shut down. It must
-// not return nothing while pulls go on: the next one that finds nothing new would
-// make the client commit past what was dropped.
+// Once the member leaves, filter blocks until the consumer is shut down. It must not return an
+// empty result while pulls continue: the next pull without new messages would make the client
+// commit an offset beyond the dropped messages.
 func (m *member) filter(c *hooks.FilterMessageContext) ([]*primitive.MessageExt, error) {
 	if len(c.Msg) == 0 {
 		return c.Msg, nil
@@ -44,8 +45,7 @@ func (m *member) filter(c *hooks.FilterMessageContext) ([]*primitive.MessageExt,
 	return own, nil
 }
 
-// owns returns those of the messages that the group owns, in their place. It
-// allocates nothing.
+// owns returns the messages that the group owns, in the slice of msgs. It does not allocate.
 func (m *member) owns(msgs []*primitive.MessageExt) (own []*primitive.MessageExt, err error) {
 	own = msgs[:0]
 	for _, msg := range msgs {
@@ -63,7 +63,7 @@ func (m *member) owns(msgs []*primitive.MessageExt) (own []*primitive.MessageExt
 	return own, nil
 }
 
-// arrived notes that a pull got messages.
+// arrived records that a pull returned messages.
 func (m *member) arrived(of *primitive.MessageQueue, first int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -80,8 +80,8 @@ func (m *member) arrived(of *primitive.MessageQueue, first int64) {
 	}
 }
 
-// letIn notes the last message that a pull lets in; false: the member leaves, and
-// nothing is let in any more.
+// letIn records the last message that a pull passes to the client. It returns false if the member
+// leaves; no further messages may be passed then.
 func (m *member) letIn(of *primitive.MessageQueue, last int64, keep bool) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -90,17 +90,17 @@ func (m *member) letIn(of *primitive.MessageQueue, last int64, keep bool) bool {
 	}
 	p := m.queues[*of].pullOf(of)
 	if p == nil {
-		return true // lost meanwhile, and twice: what comes of it is asked about again
+		return true // the queue was lost twice in the meantime; begin decides on its messages again
 	}
 	p.last = last
-	if keep { // also if the queue was lost meanwhile: the client may not have noticed yet
+	if keep { // also for a lost queue: the client may not have noticed the loss yet
 		p.kept[last] = struct{}{}
 	}
 	return true
 }
 
-// allocate is around the strategy by which the client knows which queues of a topic
-// it is to have. It notes those that it loses, and gives back all in the end.
+// allocate wraps the strategy that assigns the queues of a topic to the client. It records queues
+// that the client loses. When the member leaves, it returns no queues.
 func (m *member) allocate(group, clientID string, queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
 	ours := m.driver.strategy(group, clientID, queues, members)
 	m.mu.Lock()

@@ -17,7 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// batch returns n messages of a queue, from an offset on.
+// batch returns n messages of a queue, beginning at an offset.
 func batch(of *primitive.MessageQueue, from int64, n int) []*primitive.MessageExt {
 	all := make([]*primitive.MessageExt, n)
 	for i := range all {
@@ -33,8 +33,8 @@ func newBareMember(judge mq.Judge) *member {
 	return newMember(&Driver{names: clientid.New(sdk.Identity{})}, "stock", nil, judge)
 }
 
-// Skipping a message allocates nothing, and neither does the pull that it came by
-// but for the one that is kept.
+// Skipping a message does not allocate, and neither does its pull, except for the message that is
+// kept.
 func TestSkippingAllocatesNothing(t *testing.T) {
 	m := newBareMember(func(_ context.Context, topic string, s mq.Stamp) (bool, error) {
 		return topic != "orders" || s.Epoch != 1, nil
@@ -62,7 +62,7 @@ func TestSkippingAllocatesNothing(t *testing.T) {
 	}
 }
 
-// What becomes of a message, by which pull it came and whether the member leaves.
+// The verdict on a message depends on its pull and on whether the member leaves.
 func TestBegin(t *testing.T) {
 	m := newBareMember(func(_ context.Context, _ string, s mq.Stamp) (bool, error) { return s.Epoch == 1, nil })
 	name := primitive.MessageQueue{Topic: "orders", QueueId: 1}
@@ -118,8 +118,8 @@ func TestBegin(t *testing.T) {
 	}
 }
 
-// At the gate a pull waits: nothing may be given to the client that would make it
-// believe that there was nothing.
+// A pull waits at the gate. If filter returned an empty result, the client would conclude that
+// there were no messages.
 func TestGateBlocks(t *testing.T) {
 	for name, judge := range map[string]mq.Judge{
 		"owned":   func(context.Context, string, mq.Stamp) (bool, error) { return true, nil },
@@ -137,7 +137,7 @@ func TestGateBlocks(t *testing.T) {
 		select {
 		case n := <-result:
 			t.Fatalf("%s: %d messages, before the consumer is shut down", name, n)
-		case <-time.After(20 * time.Millisecond): // it can only be too short to see a mistake
+		case <-time.After(20 * time.Millisecond): // a shorter wait could only miss a fault
 		}
 		close(m.released)
 		if n := <-result; n != 0 {
@@ -146,8 +146,8 @@ func TestGateBlocks(t *testing.T) {
 	}
 }
 
-// A queue that the client loses in a rebalance is not spoken for any more, until a
-// new pull of it comes.
+// After the client loses a queue in a rebalance, the member does not report the queue until a new
+// pull begins.
 func TestQueueLost(t *testing.T) {
 	m := newBareMember(func(context.Context, string, mq.Stamp) (bool, error) { return true, nil })
 	m.driver.strategy = consumer.AllocateByAveragely
@@ -176,8 +176,8 @@ func TestQueueLost(t *testing.T) {
 	}
 }
 
-// A foreign message that is kept is not handled when the queue is lost, or lost and
-// got again, while the filter asks about it: the client hands it over all the same.
+// A foreign message that is kept is not handled if the client loses the queue while filter checks
+// the message, or loses it and gets it back. The client passes the message on in both cases.
 func TestQueueLostWhileFiltering(t *testing.T) {
 	name := primitive.MessageQueue{Topic: "orders", QueueId: 1}
 	for what, lose := range map[string]func(*member){
@@ -206,7 +206,7 @@ func TestQueueLostWhileFiltering(t *testing.T) {
 	}
 }
 
-// A handler's result and its count.
+// intercept returns an error for unexpected arguments.
 func TestHandleUnexpected(t *testing.T) {
 	m := newBareMember(nil)
 	for name, req := range map[string]any{"no messages": "x", "a batch": batch(&primitive.MessageQueue{}, 0, 2)} {

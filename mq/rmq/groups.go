@@ -7,7 +7,7 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
@@ -31,7 +31,7 @@ func (a *Admin) Look(ctx context.Context, sub mq.Subscription) ([]handover.Group
 	return groups, a.look(ctx, route, groups)
 }
 
-// look completes what is known of some groups.
+// look adds the state on the brokers to the groups.
 func (a *Admin) look(ctx context.Context, route *remoting.Route, groups []handover.Group) error {
 	ends := make([]int64, len(route.Queues))
 	for i, q := range route.Queues {
@@ -69,13 +69,13 @@ func (a *Admin) members(ctx context.Context, brokers []remoting.Broker, group st
 	return all, err
 }
 
-// queue says how far a group is in a queue with the given end.
+// queue returns the progress of a group in a queue with the given end.
 func (a *Admin) queue(ctx context.Context, group string, q remoting.Queue, end int64) (handover.Queue, error) {
 	next, read, err := a.cluster.NextOffset(ctx, group, q)
 	return handover.Queue{Name: fmt.Sprintf("queue %d of %s on %s", q.ID, q.Topic, q.Broker), Next: next, End: end, Unread: !read}, err
 }
 
-// retries says how far a group is in what it could not handle at once.
+// retries returns the progress of a group in its retry queues.
 func (a *Admin) retries(ctx context.Context, group, topic string) (all []handover.Queue, err error) {
 	queues, err := a.retryQueues(ctx, group, topic)
 	if err != nil {
@@ -95,8 +95,8 @@ func (a *Admin) retries(ctx context.Context, group, topic string) (all []handove
 	return all, nil
 }
 
-// retryQueues returns where a group's messages of a topic go whose handler failed: one
-// place by this protocol, another by gRPC.
+// retryQueues returns the queues for the group's messages of a topic that are retried after a
+// failed handler.
 func (a *Admin) retryQueues(ctx context.Context, group, topic string) (all []remoting.Queue, err error) {
 	for _, name := range retryTopics(group, topic) {
 		route, err := a.cluster.Route(ctx, name)
@@ -112,15 +112,15 @@ func (a *Admin) retryQueues(ctx context.Context, group, topic string) (all []rem
 }
 
 func retryTopics(group, topic string) []string {
-	return []string{retryTopic(group), retryTopic(group) + "_" + topic}
+	return append(remoting.ProxyRetryTopics(group, topic), retryTopic(group))
 }
 
-// missing notes which brokers do not know the groups. One that does not tell is taken
-// to know them.
+// missing records for each group the brokers that do not have it. A broker that refuses the request
+// is assumed to have all groups.
 func (a *Admin) missing(ctx context.Context, brokers []remoting.Broker, groups []handover.Group) error {
 	for _, b := range brokers {
 		known, err := a.cluster.GroupNames(ctx, b)
-		if _, refused := errors.AsType[*remoting.AnswerError](err); refused {
+		if remoting.IsForbidden(err) {
 			continue
 		}
 		if err != nil {

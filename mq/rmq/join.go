@@ -10,21 +10,21 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
 )
 
 const (
-	listedTimeout = 30 * time.Second      // for brokers to list a member, or not to
-	listedPoll    = 10 * time.Millisecond // how often they are asked
+	listedTimeout = 30 * time.Second      // for the brokers to list a member, or to remove it from the list
+	listedPoll    = 10 * time.Millisecond // interval between two requests
 )
 
-// Join implements [mq.Driver]. It begins with what the client is silent about:
-// that the topics and the group exist. The base group need not, where brokers
-// create groups by themselves. The client is then started, which takes no
-// context: it can exceed ctx by some seconds when a broker does not answer (not with
-// [Config.QueueLock]). Join waits for the brokers to list the member for 30 s at most.
+// Join implements [mq.Driver]. It first checks that the topics and the group exist, because the
+// client does not report this. The base group may be missing if the brokers create groups
+// automatically. Join then starts the client. This step ignores ctx and can exceed it by some
+// seconds if a broker does not answer; with [Config.QueueLock] it does not. At last, Join waits for
+// up to 30 s until the brokers list the member.
 func (d *Driver) Join(ctx context.Context, group string, judge mq.Judge) (mq.Member, error) {
 	m, err := d.join(ctx, group, judge)
 	if err != nil {
@@ -69,10 +69,10 @@ func (d *Driver) join(ctx context.Context, group string, judge mq.Judge) (mq.Mem
 	return m, nil
 }
 
-// checkGroup returns an error if a broker does not know the group and will not.
+// checkGroup returns an error if a broker does not have the group and will not create it.
 func (d *Driver) checkGroup(ctx context.Context, brokers []remoting.Broker, group string) error {
 	missing, err := d.cluster.MissingGroup(ctx, brokers, group)
-	if _, refused := errors.AsType[*remoting.AnswerError](err); refused {
+	if remoting.IsForbidden(err) {
 		d.log.Warn("bluegreen: a RocketMQ broker does not tell its groups", "group", group, "error", err)
 		return nil
 	}
@@ -90,8 +90,8 @@ func (d *Driver) checkGroup(ctx context.Context, brokers []remoting.Broker, grou
 	return nil
 }
 
-// checkSelectors returns an error if there is a selector that a broker does not
-// support: the client would log it, every three seconds, and get nothing.
+// checkSelectors returns an error if a broker does not support one of the selectors. The client
+// would only log this every three seconds and receive no messages.
 func (d *Driver) checkSelectors(ctx context.Context, brokers []remoting.Broker) error {
 	d.mu.Lock()
 	i := slices.IndexFunc(d.subscriptions, func(s subscription) bool { return s.selector.Type == consumer.SQL92 })
@@ -111,16 +111,21 @@ func (d *Driver) checkSelectors(ctx context.Context, brokers []remoting.Broker) 
 	return nil
 }
 
-// ensureRetries creates the topic of the group's retries. The first member's
-// heartbeat does it as well, but the client asks for routes before that, and next
-// half a minute later: retries would wait as long.
+// ensureRetries creates the group's retry topic, and adds queues to one that an earlier release
+// created with too few. The heartbeat of the first member also creates the topic, but the client
+// has then already requested its routes and requests them again only half a minute later. Retries
+// would wait until then.
 func (d *Driver) ensureRetries(ctx context.Context, brokers []remoting.Broker, group string) {
-	if err := d.cluster.EnsureTopic(ctx, brokers, retryTopic(group), 1); err != nil {
+	err := d.cluster.EnsureRetryTopic(ctx, brokers, group)
+	switch {
+	case errors.Is(err, remoting.ErrRetriesUnread):
+		d.log.Error("bluegreen: messages whose handler fails may be lost", "group", group, "error", err)
+	case err != nil:
 		d.log.Debug("bluegreen: the topic of retries is left to the broker", "group", group, "error", err)
 	}
 }
 
-// await waits until each broker has the member in the group's list, or none has.
+// await blocks until all brokers list the member, or, if listed is false, until none does.
 func (d *Driver) await(ctx context.Context, m *membership, listed bool) error {
 	ctx, cancel := context.WithTimeout(ctx, listedTimeout)
 	defer cancel()
@@ -143,8 +148,8 @@ func (d *Driver) await(ctx context.Context, m *membership, listed bool) error {
 	}
 }
 
-// otherwise returns the brokers of which it is not so that they list the member, or
-// not known.
+// otherwise returns the brokers whose member list differs from the expected state or could not be
+// read.
 func (d *Driver) otherwise(ctx context.Context, brokers []remoting.Broker, m *membership, listed bool) (left []remoting.Broker, err error) {
 	for _, b := range brokers {
 		ids, failed := d.cluster.MembersAt(ctx, b, m.group)

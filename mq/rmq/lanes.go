@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 )
 
-// PrepareLane implements [handover.Broker]. The base group need not be there: a feature
-// can have subscriptions that nobody else has.
+// PrepareLane implements [handover.Broker]. The base group need not exist: a lane can have
+// subscriptions that exist only there.
 func (a *Admin) PrepareLane(ctx context.Context, lane string, subs ...mq.Subscription) error {
 	for _, sub := range subs {
 		if err := a.prepareLane(ctx, mq.GroupOfLane(sub.Group, lane), sub); err != nil {
@@ -27,29 +27,30 @@ func (a *Admin) prepareLane(ctx context.Context, group string, sub mq.Subscripti
 	if err != nil {
 		return err
 	}
-	refused := errors.Join(
-		a.cluster.EnsureGroup(ctx, route.Brokers, group, sub.Group),
-		a.cluster.EnsureTopic(ctx, route.Brokers, retryTopic(group), 1), // see prepare
-	)
-	retries, err := a.retryQueues(ctx, group, sub.Topic) // what is there was handled by an earlier lane of the name
+	forbidden, err := a.ensureGroup(ctx, route.Brokers, group, sub.Group)
 	if err != nil {
 		return err
 	}
-	ends, err := a.ends(ctx, slices.Concat(route.Queues, retries)) // first, as in begin
+	// An earlier lane with this name has handled the existing retries.
+	retries, err := a.retryQueues(ctx, group, sub.Topic)
 	if err != nil {
-		return errors.Join(err, refused)
+		return err
+	}
+	ends, err := a.ends(ctx, slices.Concat(route.Queues, retries)) // before the check, as in begin
+	if err != nil {
+		return err
 	}
 	for q := range ends {
 		_, read, err := a.cluster.QueryOffset(ctx, group, q)
 		if err != nil {
-			return errors.Join(err, refused)
+			return errors.Join(err, forbidden)
 		}
 		if read {
 			delete(ends, q)
 		}
 	}
 	if err := a.commit(ctx, group, ends); err != nil {
-		return errors.Join(err, refused)
+		return errors.Join(err, forbidden)
 	}
 	return nil
 }
@@ -67,8 +68,8 @@ func (a *Admin) LookLane(ctx context.Context, lane string, sub mq.Subscription) 
 	return groups[0], err
 }
 
-// EndLane implements [handover.Broker]. Retries go before offsets: nobody begins to read
-// them anew.
+// EndLane implements [handover.Broker]. It deletes the retry topics before the group with its
+// offsets, so that no member reads the retries again from the beginning.
 func (a *Admin) EndLane(ctx context.Context, lane string, subs ...mq.Subscription) error {
 	brokers, err := a.brokers(ctx)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -22,7 +23,7 @@ import (
 
 const inLane = "stock__lane_f-1"
 
-// laneWorld is the subscription stock with two colours and the lane f-1.
+// laneWorld contains the subscription stock with two colours and the lane f-1.
 type laneWorld struct {
 	t      *testing.T
 	k      kind
@@ -30,7 +31,7 @@ type laneWorld struct {
 	source *sdk.MemorySource
 
 	mu      sync.Mutex
-	handled map[string][]string // process, group and lane of the request, by message
+	handled map[string][]string // process, group and lane of the request for each message
 }
 
 func (w *laneWorld) start(id sdk.Identity) process {
@@ -48,7 +49,8 @@ func (w *laneWorld) start(id sdk.Identity) process {
 	}, mq.WithWatchInterval(50*time.Millisecond))
 }
 
-// members returns who runs the lane's group.
+// members returns the number of members of the lane's group, by process of the lane and other
+// processes.
 func (w *laneWorld) members() (lane, others int) {
 	for _, m := range w.broker.Members(inLane) {
 		if strings.Contains(m.ClientID, "@bg1-lane.f.1-") {
@@ -62,11 +64,11 @@ func (w *laneWorld) members() (lane, others int) {
 
 func (w *laneWorld) await(what string, lane, others int) {
 	w.t.Helper()
-	eventually(w.t, what, func() bool { l, o := w.members(); return l == lane && o == others })
+	eventually.True(w.t, what, func() bool { l, o := w.members(); return l == lane && o == others })
 }
 
-// batch sends 20 messages, waits until they are handled, and looks where each was: by one
-// of the processes, in the group, in a request of the lane.
+// batch sends 20 messages and waits until they are handled. It checks that one of the processes
+// handled each of them, in the given group and in a request of the given lane.
 func (w *laneWorld) batch(p sender, name, text string, h *mq.History, processes, group, lane string) {
 	w.t.Helper()
 	for i := range 20 {
@@ -77,7 +79,7 @@ func (w *laneWorld) batch(p sender, name, text string, h *mq.History, processes,
 			w.t.Fatal(err)
 		}
 	}
-	eventually(w.t, name, func() bool {
+	eventually.True(w.t, name, func() bool {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		for i := range 20 {
@@ -99,8 +101,8 @@ func (w *laneWorld) batch(p sender, name, text string, h *mq.History, processes,
 	}
 }
 
-// The messages of a lane go to its process, and to the baseline while there is none; at
-// its end nothing is left.
+// A lane's process handles the messages of the lane. While there is none, the baseline handles
+// them. After the end of the lane, its group and topics are deleted.
 func TestLane(t *testing.T) { withEach(t, testLane) }
 
 func testLane(t *testing.T, k kind) {
@@ -129,7 +131,8 @@ func testLane(t *testing.T, k kind) {
 	w := &laneWorld{t: t, k: k, broker: s, source: source, handled: map[string][]string{}}
 	lane := w.start(sdk.Identity{Lane: "f-1"})
 	w.await("the lane's process runs its group", 1, 0)
-	blue, green := w.start(sdk.Identity{Color: sdk.Blue}), w.start(sdk.Identity{Color: sdk.Green}) // later: they run what they find without a member
+	// They start later, and run the groups that have no member.
+	blue, green := w.start(sdk.Identity{Color: sdk.Blue}), w.start(sdk.Identity{Color: sdk.Green})
 	ready(t, 17, blue, green, lane)
 	w.await("the lane's process alone runs its group", 1, 0)
 	w.batch(p, "lane", "@f-1#7~a:b:17", open, "f-1", inLane, "f-1")
@@ -165,7 +168,7 @@ func testLane(t *testing.T, k kind) {
 	w.end(admin)
 }
 
-// end deletes the lane's group, and looks what is left.
+// end deletes the lane's group and checks that nothing remains.
 func (w *laneWorld) end(admin *rmq.Admin) {
 	w.t.Helper()
 	for range 2 {

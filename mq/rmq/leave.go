@@ -8,43 +8,46 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 const (
-	// settlePoll is how often a member that leaves looks whether it can.
+	// settlePoll is the interval at which a leaving member checks whether it is done.
 	settlePoll = 5 * time.Millisecond
-	// dropPause is for what the client sends without an answer, the offsets that it
-	// believes in, to arrive before those that are committed after it.
+	// dropPause gives the client's own commits time to arrive at the broker before the final ones.
+	// The client sends them without waiting for an answer, and their offsets may be wrong.
 	dropPause = 10 * time.Millisecond
-	// handOver is how long a pull that was let in may take to hand over its messages.
-	// It takes microseconds, or waits for room, where the queue's end does no harm.
+	// handOver is how long the client may take to pass on the messages that filter has returned. It
+	// normally takes microseconds. If the client waits for free space, giving up the queue early
+	// does no harm.
 	handOver = time.Second
-	// stall is how long after the end of the last handler there may be no progress.
-	// The client sends a failed message back in 3 s, and again after 5 s.
+	// stall is the maximum time without progress after the last handler has ended. The client sends
+	// a failed message back within 3 s, and tries again after 5 s.
 	stall = 15 * time.Second
 )
 
-// errStalled says that the client does not get over messages that were handled.
+// errStalled means that the client does not complete messages that were handled.
 var errStalled = errors.New("messages were handled and not confirmed")
 
 // Leave implements [mq.Member].
 func (m *member) Leave(ctx context.Context) error { return m.leaveOnce(ctx, m.leave) }
 
-// leave ends the membership so that nothing is handled twice and nothing breaks:
+// leave ends the membership without repeating messages and without a crash of the client:
 //
-//  1. The gate closes. What is pulled from now on stays outside; of what is inside,
-//     messages above the highest one that the handler has been given are parked.
-//  2. Handlers end, and the client is done with all messages up to that one.
-//  3. The queues are given back, as in a rebalance that leaves none. The client
-//     commits at that, without waiting for an answer and not always what is right:
-//     it forgets offsets when it loses another queue. And it closes the channel that
-//     it hands messages over in only for the queues that it still has at Shutdown;
-//     a message that comes there then ends the process.
-//  4. The right offsets are committed, and the broker says so.
-//  5. Heartbeats end. The consumer is shut down, which breaks the connection and thereby ends the
-//     membership: who joins next must not share queues with who is gone. What is
-//     parked or waits at the gate goes, and is nobody's.
+//  1. The gate closes. Messages that are pulled from now on do not reach the client. Messages that
+//     the client already has are parked if their offset is above the highest one that the handler
+//     has received.
+//  2. leave waits until all handlers have ended and the client has completed all messages up to
+//     that offset.
+//  3. The member gives up its queues, as in a rebalance that assigns none to it. The client then
+//     commits offsets without waiting for an answer, and they may be wrong, because it forgets
+//     offsets when it loses another queue. This step is necessary: at Shutdown, the client closes
+//     the channels of the queues that it still has, and a message that arrives at a closed channel
+//     ends the process.
+//  4. leave commits the correct offsets and checks that the broker has stored them.
+//  5. Heartbeats stop. Shutdown closes the connection, which ends the membership. A new member
+//     must not share queues with one that has left. Parked messages and messages that wait at the
+//     gate are dropped; the next member reads them again.
 func (m *member) leave(ctx context.Context) error {
 	m.consumer.Suspend()
 	m.gate()
@@ -57,7 +60,7 @@ func (m *member) leave(ctx context.Context) error {
 	m.consumer.silence()
 	err = errors.Join(err, m.consumer.Shutdown())
 	close(m.released)
-	if err == nil { // else the brokers may be away
+	if err == nil { // otherwise the brokers may be unreachable
 		err = m.driver.await(ctx, &m.membership, false)
 	}
 	return err
@@ -79,7 +82,7 @@ func (m *member) drop() {
 	<-pause.C
 }
 
-// settle waits until all that the handler was given is over.
+// settle waits until all messages that the handler has received are completed.
 func (m *member) settle(ctx context.Context) error {
 	tick := time.NewTicker(settlePoll)
 	defer tick.Stop()
@@ -107,8 +110,8 @@ func (m *member) settle(ctx context.Context) error {
 	}
 }
 
-// unsettled names a queue of which something is under way, and returns the sum of
-// all offsets, by which progress is seen.
+// unsettled returns a description of one queue that still has messages in work, and the sum of all
+// offsets, which shows progress.
 func (m *member) unsettled(handingOver bool) (open string, sum int64) {
 	for name, o := range m.offsets() {
 		sum += o.next
@@ -119,23 +122,24 @@ func (m *member) unsettled(handingOver bool) (open string, sum int64) {
 	return open, sum
 }
 
-// offset is how far a queue is, after the gate closed.
+// offset is the progress of a queue after the gate has closed.
 type offset struct {
-	next    int64 // all before it is over
-	started int64 // highest that the handler was given
-	coming  bool  // messages were let in, and are not in the client's memory yet
-	silent  bool  // nothing came
+	next    int64 // all messages before it are completed
+	started int64 // highest offset that the handler has received
+	coming  bool  // filter has returned messages that are not in the client's memory yet
+	silent  bool  // no message was pulled
 }
 
-// offsets returns those of the queues that the client has. Others have another
-// member by now.
+// offsets returns the progress of the queues that the client has. Other queues already belong to
+// another member.
 //
-// The client goes on past messages that the broker leaves out, which no pull shows:
-// its offset counts where it is higher and nothing is in its memory. It is by then
-// that of a pull after those that are known here, as each waits for the one before.
+// The client also advances past messages that the broker filters out, which no pull shows. So the
+// client's offset applies if it is higher and the client has no messages of the queue in memory. It
+// then belongs to a pull after those known here, because each pull waits for the one before.
 func (m *member) offsets() map[primitive.MessageQueue]offset {
 	all, pulls := map[primitive.MessageQueue]offset{}, m.pulls()
-	for name, in := range m.consumer.progress() { // after pulls: what has begun there, and is not here, is over
+	// Read after pulls: messages that were begun there and are missing here are completed.
+	for name, in := range m.consumer.progress() {
 		p, came := pulls[name]
 		o := offset{next: in.done, started: -1, silent: !came}
 		if came {
@@ -154,7 +158,7 @@ func (m *member) offsets() map[primitive.MessageQueue]offset {
 	return all
 }
 
-// pulls returns copies of what is known of each queue that the client has.
+// pulls returns a copy of the newest pull of each queue that the client has.
 func (m *member) pulls() map[primitive.MessageQueue]pull {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -167,12 +171,12 @@ func (m *member) pulls() map[primitive.MessageQueue]pull {
 	return all
 }
 
-// commit tells the broker how far each queue is, and looks whether it stays so.
+// commit commits the offset of each queue and checks that the broker has stored it.
 func (m *member) commit(ctx context.Context, offsets map[primitive.MessageQueue]offset) error {
 	var failed error
 	for name, o := range offsets {
 		q := remoting.Queue{Topic: name.Topic, Broker: name.BrokerName, ID: name.QueueId}
-		if o.silent { // the queue may have been another's meanwhile
+		if o.silent { // another member may have had the queue in the meantime
 			if got, ok, err := m.driver.cluster.QueryOffset(ctx, m.group, q); err != nil || ok && got >= o.next {
 				failed = errors.Join(failed, err)
 				continue
@@ -185,7 +189,7 @@ func (m *member) commit(ctx context.Context, offsets map[primitive.MessageQueue]
 
 func (m *member) commitQueue(ctx context.Context, q remoting.Queue, next int64) error {
 	cluster := m.driver.cluster
-	for range 3 { // the client's own commit may have come between
+	for range 3 { // the client's own commit may have overwritten the offset
 		if err := cluster.CommitOffset(ctx, m.group, q, next); err != nil {
 			return err
 		}

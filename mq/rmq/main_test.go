@@ -3,7 +3,10 @@ package rmq_test
 import (
 	"context"
 	"errors"
+	"flag"
+	"fmt"
 	"log/slog"
+	"os"
 	"reflect"
 	"slices"
 	"testing"
@@ -22,14 +25,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// The client keeps the answers to requests in a cache that begins when it is
-// linked and never ends, and leaves goroutines behind for half a minute (pulls of
-// closed consumers), an hour or a month.
+// client is the prefix of the functions of rocketmq-client-go. Some of its goroutines never end or
+// end late: the cache of answers never, pulls of closed consumers after half a minute, others
+// after an hour or a month.
 const client = "github.com/apache/rocketmq-client-go/v2/"
 
+// TestMain runs more tests in parallel than there are processors, because most tests wait.
 func TestMain(m *testing.M) {
-	rlog.SetLogLevel("fatal")             // it writes what it does to standard output
-	primitive.PanicHandler = func(any) {} // it panics when an answer is outstanding at Shutdown
+	if err := flag.Set("test.parallel", "8"); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	rlog.SetLogLevel("fatal")             // by default it logs to standard output
+	primitive.PanicHandler = func(any) {} // it panics if an answer is outstanding at Shutdown
 	goleak.VerifyTestMain(m,
 		goleak.IgnoreAnyFunction(client+"primitive.WithRecover"),
 		goleak.IgnoreAnyFunction(client+"consumer.(*pushConsumer).pullMessage"),
@@ -38,7 +46,7 @@ func TestMain(m *testing.M) {
 	)
 }
 
-// channel returns an active channel at revision 17 with blue's share in 100.
+// channel returns an active channel at revision 17 with the given share of blue in percent.
 func channel(name string, blue int, services ...string) *sdk.Channel {
 	ch := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: name, Revision: 17, State: sdk.Active, Services: services,
@@ -58,7 +66,7 @@ func idle(name string, services ...string) *sdk.Channel {
 	return ch
 }
 
-// newTracer returns a tracer of a process without a colour that has read the channels.
+// newTracer returns the tracer of a process without a colour that has read the channels.
 func newTracer(t testing.TB, service string, channels ...*sdk.Channel) *tracing.Tracer {
 	t.Helper()
 	return newTracerOf(t, sdk.Identity{Service: service}, channels...)
@@ -108,22 +116,22 @@ func withHistory(h *mq.History) rmq.Option { return rmq.WithHistory(func() *mq.H
 
 var standard = propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{}, tracing.Propagator{})
 
-// traced returns a context in a trace, with a span of the given number.
+// traced returns a context in a trace, with the given number as span ID.
 func traced(ctx context.Context, span byte) context.Context {
 	return trace.ContextWithSpanContext(ctx, trace.NewSpanContext(trace.SpanContextConfig{
 		TraceID: trace.TraceID{1, 2, 3, span}, SpanID: trace.SpanID{span}, TraceFlags: trace.FlagsSampled,
 	}))
 }
 
-// sent is one call that a fake producer got.
+// sent is one call that a fake producer received.
 type sent struct {
 	form     string
 	ctx      context.Context
-	messages []map[string]string // properties of each
+	messages []map[string]string // properties of each message
 }
 
-// fake is a producer of either kind that records. Its type parameter is the
-// client's type of callback, which cannot be named.
+// fake is a producer of both kinds that records its calls. Its type parameter is the client's
+// callback type, which is not exported.
 type fake[Callback any] struct {
 	calls []sent
 	err   error
@@ -178,7 +186,7 @@ func (f *fake[_]) SendMessageInTransaction(ctx context.Context, msg *primitive.M
 	return &primitive.TransactionSendResult{State: primitive.CommitMessageState}, f.record(ctx, "transaction", msg)
 }
 
-// properties returns those of all messages that the fake got.
+// properties returns the properties of all messages that the fake received.
 func (f *fake[_]) properties() (list []map[string]string) {
 	for _, c := range f.calls {
 		list = append(list, c.messages...)
@@ -186,7 +194,7 @@ func (f *fake[_]) properties() (list []map[string]string) {
 	return list
 }
 
-// color returns what a message was decided for in channel a.
+// color returns the colour that a message was decided for in channel a.
 func color(t testing.TB, properties map[string]string) sdk.Color {
 	t.Helper()
 	_, _, ds, err := tracing.Parse(properties[tracing.Key], nil)

@@ -9,15 +9,15 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 
-// member is one membership: a push consumer of its own.
+// member is one membership. Each has its own push consumer.
 //
-// The client's Shutdown by itself repeats messages and can end the process (it
-// closes a channel that pulls send on). So the way of each message is watched at
-// two places, filter and intercept, and closed there first: see leave.
+// The client's Shutdown alone repeats messages and can end the process, because it closes a channel
+// on which pulls still send. So member tracks each message at two points, filter and intercept, and
+// closes both before the shutdown, see leave.
 type member struct {
 	membership
 
@@ -25,47 +25,47 @@ type member struct {
 
 	judging  context.Context // ends when the member leaves
 	stop     context.CancelFunc
-	released chan struct{} // closed when the consumer is shut down
+	released chan struct{} // closed after the shutdown of the consumer
 
 	mu       sync.Mutex
-	gated    bool // nothing new gets in
-	dropping bool // all queues are given back
+	gated    bool // no new messages are accepted
+	dropping bool // all queues are being given up
 	queues   map[primitive.MessageQueue]*queue
 }
 
-// queue is a queue as the client pulls it. It begins a new pull when it gets a
-// queue again that it had lost; what is under way of the old one is nobody's.
+// queue tracks the client's pulls of a queue. When the client gets a queue back that it had lost,
+// it begins a new pull. Messages of the old pull that are still in work do not count any more.
 type queue struct {
-	now, before *pull // now is nil after the client lost the queue
+	now, before *pull // now is nil after the client has lost the queue
 }
 
-// pull is what passed by one pull.
+// pull tracks the messages of one pull.
 type pull struct {
-	of      *primitive.MessageQueue // the client's name for it: compared, not read
-	first   int64                   // offset of the first message that came
-	last    int64                   // offset of the last message that was let in; -1: none
-	begun   int64                   // highest offset that left the client's memory for intercept; -1: none
-	started int64                   // highest offset that the handler was given; -1: none
-	kept    map[int64]struct{}      // let in only so that offsets move
+	of      *primitive.MessageQueue // the client's pointer to the queue; only compared
+	first   int64                   // offset of the first message
+	last    int64                   // offset of the last message that filter returned; -1: none
+	begun   int64                   // highest offset that reached intercept; -1: none
+	started int64                   // highest offset that the handler received; -1: none
+	kept    map[int64]struct{}      // messages that filter returned only to advance the offset
 }
 
-// client is what is used of the client's consumer.
+// client contains the used methods of the client's consumer.
 type client interface {
 	pushConsumer
-	// progress tells of each queue that the client has.
+	// progress returns the state of each queue that the client has.
 	progress() map[primitive.MessageQueue]progress
-	// silence ends the client's heartbeats. When it returns the last is answered.
+	// silence stops the client's heartbeats. When it returns, the last one is answered.
 	silence()
-	// tries is how often a message is tried before it goes to the dead letters.
+	// tries returns the maximum number of attempts for a message before it becomes a dead letter.
 	tries() int
 }
 
-// progress is what the client has in memory of a queue: messages that came and are
-// not over.
+// progress describes the messages of a queue in the client's memory: they were pulled and are not
+// completed.
 type progress struct {
 	count  int
 	lowest int64 // offset
-	done   int64 // offset that the client would commit; it may forget it, and have less
+	done   int64 // offset that the client would commit; too low if the client has forgotten it
 }
 
 func newMember(d *Driver, group string, brokers []remoting.Broker, judge mq.Judge) *member {
@@ -77,7 +77,7 @@ func newMember(d *Driver, group string, brokers []remoting.Broker, judge mq.Judg
 	return m
 }
 
-// start starts the consumer. After an error it is shut down.
+// start starts the consumer. After an error, no consumer is running.
 func (m *member) start() error {
 	c, err := newClient(m.driver.options(m))
 	if err != nil {
@@ -98,16 +98,16 @@ func (m *member) start() error {
 	return nil
 }
 
-// verdict says what becomes of a message that the client has for the handler.
+// verdict is the decision about a message that the client passes to the handler.
 type verdict int
 
 const (
 	handle  verdict = iota
-	confirm         // without the handler
-	park            // until the consumer is shut down; it is the next member's
+	confirm         // without a call of the handler
+	park            // until the consumer is shut down; the next member handles the message
 )
 
-// intercept is around the handler and the user's interceptors.
+// intercept wraps the handler and the user's interceptors.
 func (m *member) intercept(ctx context.Context, req, reply any, next primitive.Invoker) error {
 	growStack(len(m.group))
 	msgs, ok := req.([]*primitive.MessageExt)
@@ -121,18 +121,18 @@ func (m *member) intercept(ctx context.Context, req, reply any, next primitive.I
 		return nil
 	case park:
 		<-m.released
-		result.ConsumeResult = consumer.ConsumeRetryLater // nobody looks at it: the queue is gone
+		result.ConsumeResult = consumer.ConsumeRetryLater // has no effect, because the queue is gone
 		return nil
 	}
 	defer m.inFlight.Add(-1)
 	err := m.handle(ctx, msgs[0], result, func(ctx context.Context) error { return next(ctx, req, reply) })
 	if result.ConsumeResult == consumer.ConsumeRetryLater && m.sendBack(ctx, msgs[0]) {
-		result.ConsumeResult = consumer.ConsumeSuccess // the client has no more to do with it
+		result.ConsumeResult = consumer.ConsumeSuccess // so that the client does not send it back as well
 	}
 	return err
 }
 
-// begin decides on a message. One that is to be handled counts as in flight.
+// begin decides whether to handle a message now. If so, the message counts as in flight.
 func (m *member) begin(msg *primitive.MessageExt) verdict {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -153,7 +153,7 @@ func (m *member) begin(msg *primitive.MessageExt) verdict {
 	return handle
 }
 
-// pullOf returns the pull that let a message in, or nil.
+// pullOf returns the pull that returned the message, or nil.
 func (m *member) pullOf(msg *primitive.MessageExt) *pull {
 	if msg.Queue == nil {
 		return nil
@@ -161,7 +161,7 @@ func (m *member) pullOf(msg *primitive.MessageExt) *pull {
 	return m.queues[*msg.Queue].pullOf(msg.Queue)
 }
 
-// pullOf returns the pull by the client's name for the queue, or nil.
+// pullOf returns the pull with the client's pointer to the queue, or nil.
 func (q *queue) pullOf(of *primitive.MessageQueue) *pull {
 	if q == nil {
 		return nil
@@ -174,8 +174,8 @@ func (q *queue) pullOf(of *primitive.MessageQueue) *pull {
 	return nil
 }
 
-// beginUnknown decides on a message that the filter has not seen, as one that is
-// sent by hand from a console. It gives the lock away meanwhile.
+// beginUnknown decides about a message that filter has not seen, such as one that an operator
+// pushes from a console. It releases m.mu while it waits for the judge.
 func (m *member) beginUnknown(msg *primitive.MessageExt) verdict {
 	m.mu.Unlock()
 	own, err := m.isOwn(m.judging, msg)

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	rocketmqclient "github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/consumer"
@@ -14,20 +13,21 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/producer"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// all owns each message.
+// all is a judge that owns every message.
 func all(context.Context, string, mq.Stamp) (bool, error) { return true, nil }
 
-// marked owns the messages with the given text.
+// marked returns a judge that owns the messages with the given decisions.
 func marked(text string) mq.Judge {
 	return func(_ context.Context, _ string, s mq.Stamp) (bool, error) { return s.Text == text, nil }
 }
 
-// ledger is which messages a handler got, by their body, in order.
+// ledger records the bodies of the messages that a handler received, in order.
 type ledger struct {
 	mu    sync.Mutex
 	seen  map[string]int
@@ -61,14 +61,18 @@ type kind struct {
 
 var kinds = []kind{{name: "push"}, {"queue lock", true}}
 
-// withEach runs a test for each kind of members.
+// withEach runs a test for each kind of member, in parallel with other tests.
 func withEach(t *testing.T, test func(*testing.T, kind)) {
+	t.Parallel()
 	for _, k := range kinds {
-		t.Run(k.name, func(t *testing.T) { test(t, k) })
+		t.Run(k.name, func(t *testing.T) {
+			t.Parallel()
+			test(t, k)
+		})
 	}
 }
 
-// newDriver returns a driver of group stock on topic orders.
+// newDriver returns a driver of the group stock for the topic orders.
 func (k kind) newDriver(t *testing.T, s *rocketmq.Server, h rmq.Handler, options ...consumer.Option) *rmq.Driver {
 	t.Helper()
 	return k.newDriverOf(t, rmq.New(newTracer(t, "mail")), rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}, Options: options}, h)
@@ -76,13 +80,15 @@ func (k kind) newDriver(t *testing.T, s *rocketmq.Server, h rmq.Handler, options
 
 func (k kind) newDriverOf(t *testing.T, m *rmq.Messages, c rmq.Config, h rmq.Handler) *rmq.Driver {
 	t.Helper()
-	// The group is new: by default it would begin after what is sent while it looks where that is.
+	// The group is new. By default it would begin at the end of the queue and could miss messages
+	// that are sent while it looks up that offset.
 	c.Options = append([]consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)}, c.Options...)
 	c.QueueLock = k.queueLock
 	d, err := m.Driver(c)
 	if err != nil {
 		t.Fatal(err)
 	}
+	rmq.RetrySoon(d)
 	t.Cleanup(func() { _ = d.Close() })
 	if err := d.Subscribe("orders", consumer.MessageSelector{}, h); err != nil {
 		t.Fatal(err)
@@ -100,17 +106,17 @@ func join(t *testing.T, d *rmq.Driver, group string, judge mq.Judge) mq.Member {
 	return m
 }
 
-// leave leaves with time enough.
+// leave ends a membership with a sufficient timeout.
 func leave(t *testing.T, m mq.Member) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 	defer cancel()
 	if err := m.Leave(ctx); err != nil {
 		t.Error(err)
 	}
 }
 
-// sender sends to topic orders.
+// sender sends messages to the topic orders.
 type sender struct{ rocketmqclient.Producer }
 
 var senders atomic.Int64
@@ -129,7 +135,7 @@ func newSender(t *testing.T, s *rocketmq.Server) sender {
 	return sender{p}
 }
 
-// send sends messages with these bodies and with the given decisions.
+// send sends messages with the given bodies and decisions.
 func (s sender) send(t *testing.T, text string, bodies ...string) {
 	t.Helper()
 	for _, b := range bodies {
@@ -150,7 +156,8 @@ func numbered(prefix string, n int) (all []string) {
 	return all
 }
 
-// sumOf leaves out the -1 that the client commits of queues that it knows nothing of.
+// sumOf returns the sum of a topic's offsets. It ignores the -1 that the client commits for queues
+// without a known offset.
 func sumOf(offsets map[rocketmq.Queue]int64, topic string) (sum int64) {
 	for q, n := range offsets {
 		if q.Topic == topic && n > 0 {

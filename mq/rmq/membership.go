@@ -12,21 +12,21 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/hooks"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// membership is what both kinds of members have: member, a consumer of the client,
-// and puller, a loop with the locks of queues.
+// membership contains the common parts of both kinds of members: member, which is a consumer of the
+// client, and puller, which pulls messages itself under queue locks.
 type membership struct {
 	driver   *Driver
 	group    string
-	brokers  []remoting.Broker // that have the topics
+	brokers  []remoting.Broker // the brokers that have the topics
 	instance string
 	judge    mq.Judge
 
-	selectors *selectors // nil: the user's
+	selectors *selectors // nil: use the user's selectors
 
 	leaving sync.Once
 	left    error
@@ -34,17 +34,17 @@ type membership struct {
 	owned, skipped, failed, inFlight, held atomic.Int64
 }
 
-// joined is a member that is to be started.
+// joined is a member that can be started.
 type joined interface {
 	mq.Member
 	common() *membership
-	// start starts it. After an error it is shut down.
+	// start starts the member. After an error, nothing is running.
 	start() error
 }
 
 func (m *membership) common() *membership { return m }
 
-// leaveOnce leaves at the first call.
+// leaveOnce calls leave once and returns its result to all callers.
 func (m *membership) leaveOnce(ctx context.Context, leave func(context.Context) error) error {
 	m.leaving.Do(func() {
 		if err := leave(ctx); err != nil {
@@ -54,7 +54,7 @@ func (m *membership) leaveOnce(ctx context.Context, leave func(context.Context) 
 	return m.left
 }
 
-// abandon ends a membership that did not come about.
+// abandon ends a membership that could not be completed.
 func abandon(m mq.Member) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -69,7 +69,7 @@ func (m *membership) Stats() mq.MemberStats {
 	}
 }
 
-// isOwn asks the judge, which may take until ctx ends.
+// isOwn asks the judge whether the group owns the message. It may block until ctx ends.
 func (m *membership) isOwn(ctx context.Context, msg *primitive.MessageExt) (bool, error) {
 	topic := msg.Topic
 	if strings.HasPrefix(topic, remoting.RetryPrefix) {
@@ -83,7 +83,7 @@ func (m *membership) isOwn(ctx context.Context, msg *primitive.MessageExt) (bool
 	return m.judge(ctx, topic, stamp)
 }
 
-// userHooks asks the user's hooks which of the messages to leave out.
+// userHooks returns the messages that the user's hooks accept.
 func (m *membership) userHooks(c *hooks.FilterMessageContext, msgs []*primitive.MessageExt) []*primitive.MessageExt {
 	for _, hook := range m.driver.config.Hooks {
 		ctx := *c

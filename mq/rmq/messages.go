@@ -13,8 +13,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Messages writes on messages what a request carries, and reads it from them.
-// Create one with [New] for the process; its methods may be called concurrently.
+// Messages adds the context of a request to messages and reads it from them. Create one with [New]
+// for the process. Its methods may be called concurrently.
 type Messages struct {
 	stamper    *stamp.Stamper
 	attributes func(*primitive.Message) sdk.Attributes // nil: none
@@ -32,10 +32,9 @@ type option func(config) config
 
 func (o option) apply(c config) config { return o(c) }
 
-// WithHistory says where the newest history of handovers is to be had. It is
-// asked for each message, concurrently, and must answer at once; nil is the
-// history before the first handover, as without this option. All messages belong
-// to base groups then.
+// WithHistory sets the function that returns the newest migration history. It is called for each
+// message, possibly concurrently, and must return at once. Without this option, or if the function
+// returns nil, the history is empty and all messages belong to base groups.
 func WithHistory(history func() *mq.History) Option {
 	return option(func(c config) config {
 		c.stamp.History = history
@@ -43,10 +42,10 @@ func WithHistory(history func() *mq.History) Option {
 	})
 }
 
-// WithPropagator sets the OpenTelemetry propagator that carries the trace; nil:
-// messages carry no trace, and their properties of that kind are left alone. The
-// default is the global one at the time of [New], which before otel's
-// SetTextMapPropagator stands for the one that is set then.
+// WithPropagator sets the OpenTelemetry propagator that carries the trace. With nil, messages carry
+// no trace, and trace properties of the caller remain unchanged. The default is the global
+// propagator. If [New] is called before otel.SetTextMapPropagator, the propagator that is set later
+// applies.
 func WithPropagator(p propagation.TextMapPropagator) Option {
 	return option(func(c config) config {
 		c.stamp.Propagator, c.stamp.Fields = p, nil
@@ -57,9 +56,9 @@ func WithPropagator(p propagation.TextMapPropagator) Option {
 	})
 }
 
-// WithAttributes says by which attributes a message that begins a request is
-// decided: those that entry rules and keys of channels name. They do not travel.
-// Without it there are none.
+// WithAttributes sets the function that returns the attributes of a message that begins a request.
+// Entry rules and keys of channels refer to these attributes when they decide the request. The
+// message does not carry them. By default there are none.
 func WithAttributes(attributes func(*primitive.Message) sdk.Attributes) Option {
 	return option(func(c config) config {
 		c.attributes = attributes
@@ -67,7 +66,7 @@ func WithAttributes(attributes func(*primitive.Message) sdk.Attributes) Option {
 	})
 }
 
-// New returns the messages of the process that tracer belongs to.
+// New returns the [Messages] of the process to which tracer belongs.
 func New(tracer *tracing.Tracer, opts ...Option) *Messages {
 	c := config{stamp: stamp.Config{Propagator: otel.GetTextMapPropagator()}}
 	for _, o := range opts {
@@ -76,23 +75,23 @@ func New(tracer *tracing.Tracer, opts ...Option) *Messages {
 	return &Messages{stamper: stamp.New(tracer, c.stamp), attributes: c.attributes}
 }
 
-// Stats are counts of messages in the life of a [Messages].
+// Stats counts messages since the creation of a [Messages].
 type Stats struct {
-	Roots     int64 // sent outside of a request, and began one
-	Untraced  int64 // sent without the trace for want of room in the properties
-	Unstamped int64 // sent without decisions and epoch for want of room
-	Corrected int64 // received with decisions that do not hold any more
+	Roots     int64 // sent outside of a request, so that they began one
+	Untraced  int64 // sent without the trace because the properties had no space
+	Unstamped int64 // sent without decisions and epoch because the properties had no space
+	Corrected int64 // received with decisions that no longer apply
 }
 
-// Stats returns the counts so far.
+// Stats returns the current counts.
 func (m *Messages) Stats() Stats { return Stats(m.stamper.Stats()) }
 
-// Stamp writes the three on a message that is about to be sent, and returns the
-// context of its request: ctx itself, unless the message begins one. It is what
-// the producers of [Messages.Producer] do, for code that sends by another way.
+// Stamp adds the decisions, the epoch and the trace to a message before it is sent. It returns the
+// context of the message's request: ctx itself, unless the message begins a request. The producers
+// of [Messages.Producer] call it. Call it yourself if you send messages in another way.
 //
-// In the first seconds of a process, a message that begins a request waits for
-// the rules as [tracing.Tracer.Wait] does.
+// In the first seconds of a process, a message that begins a request waits for the traffic rules,
+// as in [tracing.Tracer.Wait].
 func (m *Messages) Stamp(ctx context.Context, msg *primitive.Message) context.Context {
 	if msg == nil {
 		return ctx
@@ -103,14 +102,12 @@ func (m *Messages) Stamp(ctx context.Context, msg *primitive.Message) context.Co
 	return m.stamper.Stamp(ctx, msg.Topic, carrier{msg}, func() sdk.Attributes { return m.attributes(msg) })
 }
 
-// Receive begins, or goes on with, the request of a received message, before it
-// is handled: the returned context holds the trace and the trail. Decisions are
-// as in [mq.Decisions], that is, corrected to what serves now. The caller opens
-// the trail, and closes it if it was the one that opened it, as that of
-// [tracing.Tracer.Receive].
+// Receive continues the request of a received message, or begins one. Call it before you handle the
+// message. The returned context contains the trace and the trail. The decisions are those of
+// [mq.Decisions], so they are corrected by the current rules. The caller opens the trail, and
+// closes it if its call was the one that opened it, as for [tracing.Tracer.Receive].
 //
-// A listener of transactions, which gets no context, can take it from the message
-// in the same way.
+// A transaction listener receives no context. It can get one from the message in the same way.
 func (m *Messages) Receive(ctx context.Context, msg *primitive.Message) (context.Context, *tracing.Trail) {
 	return m.stamper.Receive(ctx, carrier{msg})
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// A message that is sent again says what holds now, and nothing of what held before.
+// A message that is sent again gets the current properties and keeps none of the previous ones.
 func TestMessageSentAgain(t *testing.T) {
 	busy := newTracer(t, "web", channel("a", 0, "stock"))
 	quiet := newTracer(t, "web", idle("a", "stock"))
@@ -56,7 +56,7 @@ func TestMessageSentAgain(t *testing.T) {
 	}
 }
 
-// Without a propagator the message's properties of a trace are its own.
+// Without a propagator, the message keeps its own trace properties.
 func TestWithoutPropagator(t *testing.T) {
 	messages := rmq.New(newTracer(t, "web", channel("a", 0, "stock")), rmq.WithPropagator(nil))
 	msg := message()
@@ -71,7 +71,7 @@ func TestWithoutPropagator(t *testing.T) {
 	}
 }
 
-// odd is a propagator that sets what it is told.
+// odd is a propagator that sets the given properties.
 type odd map[string]string
 
 func (o odd) Inject(_ context.Context, c propagation.TextMapCarrier) {
@@ -87,8 +87,8 @@ func (o odd) Fields() (keys []string) {
 	return keys
 }
 
-// What the client cannot encode, or what has no room, is left out; the message's
-// own properties arrive as they are.
+// Properties that the client cannot encode or that have no space are omitted. The message's own
+// properties arrive unchanged.
 func TestPropertiesThatTravel(t *testing.T) {
 	messages := func(p propagation.TextMapPropagator) *rmq.Messages {
 		return rmq.New(newTracer(t, "web", channel("a", 0, "stock")), withHistory(history(t, oneEpoch)), rmq.WithPropagator(p))
@@ -97,7 +97,7 @@ func TestPropertiesThatTravel(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		set     odd
-		own     int // bytes of the message's own property
+		own     int // length of the message's own property in bytes
 		trace   bool
 		stamped bool
 	}{
@@ -111,7 +111,7 @@ func TestPropertiesThatTravel(t *testing.T) {
 		{"none before", odd{"x": "1"}, limit + 1000, false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			// The second sets the decisions as well, beside the baggage.
+			// The second propagator also sets the decisions, in addition to the baggage.
 			both := propagation.NewCompositeTextMapPropagator(c.set, tracing.Propagator{})
 			m, msg := messages(both), primitive.NewMessage("orders", nil)
 			msg.WithProperty("own", strings.Repeat("o", c.own))
@@ -130,15 +130,15 @@ func TestPropertiesThatTravel(t *testing.T) {
 	}
 }
 
-// travelled returns the properties as a consumer gets them.
+// travelled returns the properties as a consumer receives them.
 func travelled(msg *primitive.Message) map[string]string {
 	var received primitive.Message
 	received.UnmarshalProperties([]byte(msg.MarshallProperties()))
 	return received.GetProperties()
 }
 
-// Whatever a propagator sets, the message's own properties arrive, and nothing
-// stands there that was not set.
+// For every propagator, the message's own properties arrive, and there are no properties that were
+// not set.
 func TestPropertiesArrive(t *testing.T) {
 	tracer, h := newTracer(t, "web", channel("a", 50, "stock")), history(t, oneEpoch)
 	rapid.Check(t, func(t *rapid.T) {
@@ -159,7 +159,7 @@ func TestPropertiesArrive(t *testing.T) {
 	})
 }
 
-// The consumer goes on with the producer's trace and with its decisions.
+// The consumer continues the producer's trace and decisions.
 func TestReceive(t *testing.T) {
 	sender := rmq.New(newTracer(t, "web", channel("a", 50, "stock"), channel("b", 50, "pay")), rmq.WithPropagator(standard))
 	drained := []*sdk.Channel{channel("a", 0, "stock"), channel("b", 50, "pay"), idle("c", "old")}
@@ -211,7 +211,7 @@ func TestReceive(t *testing.T) {
 	}
 }
 
-// Decisions that cannot be read are as good as none: the handler is decided anew.
+// Decisions that cannot be parsed are ignored, and the handler is decided again.
 func TestReceiveWhatCannotBeRead(t *testing.T) {
 	tracer := newTracer(t, "mail", channel("a", 0, "stock"))
 	for _, text := range []string{"", "#7~a", "!later", strings.Repeat("x", 2000)} {
@@ -224,7 +224,7 @@ func TestReceiveWhatCannotBeRead(t *testing.T) {
 	}
 }
 
-// Ownership goes by what the producer wrote, whatever the handler's decisions are.
+// The owner of a message depends only on the producer's stamp, not on the decisions in the handler.
 func TestReceiveLeavesTheStamp(t *testing.T) {
 	h := history(t, oneEpoch)
 	msg := message()
@@ -240,7 +240,7 @@ func TestReceiveLeavesTheStamp(t *testing.T) {
 	}
 }
 
-// What a send allocates beside the client.
+// A send allocates a limited number of times, in addition to the client's allocations.
 func TestAllocations(t *testing.T) {
 	busy, quiet := newTracer(t, "web", channel("a", 50, "stock")), newTracer(t, "web", idle("a", "stock"))
 	request, _ := busy.Start(t.Context(), nil)

@@ -10,7 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 
-// reporting is a client that has something in memory.
+// reporting is a client that has messages in memory.
 type reporting struct {
 	client
 	at map[primitive.MessageQueue]progress
@@ -18,14 +18,14 @@ type reporting struct {
 
 func (r reporting) progress() map[primitive.MessageQueue]progress { return r.at }
 
-// What a member that leaves commits of a queue: never less than the client got past,
-// nor more than is over.
+// A member that leaves commits at least the offset that the client has completed, and at most the
+// offset up to which all messages are completed.
 func TestOffsets(t *testing.T) {
-	const first, n = 10, 3 // of the messages that came, if any did
+	const first, n = 10, 3 // of the messages that arrived, if any
 	for _, tt := range []struct {
 		name  string
 		came  bool
-		begun int // of them
+		begun int // number of begun messages
 		in    progress
 		want  offset // without started
 	}{

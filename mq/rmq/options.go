@@ -9,20 +9,19 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 )
 
-// What consumers have unless [Config] says otherwise.
+// Defaults of consumers that [Config] can override.
 const (
-	// DefaultPullThreshold is how many messages of a queue are held in memory. What
-	// is fetched and not begun when a consumer leaves is fetched again by another;
-	// and the client keeps it in memory for a while.
+	// DefaultPullThreshold is the maximum number of messages of a queue in memory. When a consumer
+	// leaves, other members fetch its messages again if they were not begun, and the client keeps
+	// them in memory for a while.
 	DefaultPullThreshold = 64
-	// DefaultConsumeTimeout is how long a handler may take before the broker is told
-	// to deliver the message again. The client keeps a closed consumer in memory as
-	// long.
+	// DefaultConsumeTimeout is how long a handler may take before the client asks the broker to
+	// deliver the message again. The client also keeps a closed consumer in memory for this time.
 	DefaultConsumeTimeout = 2 * time.Minute
 )
 
-// checkOptions refuses what groups by colour cannot do. It returns the strategy by
-// which queues are shared out.
+// checkOptions returns an error for options that coloured groups do not support. Otherwise it
+// returns the strategy that assigns queues to members.
 func checkOptions(options []consumer.Option) (consumer.AllocateStrategy, error) {
 	set := newOf(consumer.WithConsumerModel(consumer.Clustering))
 	set.ConsumerModel, set.ConsumeMessageBatchMaxSize, set.Strategy = consumer.Clustering, 1, consumer.AllocateByAveragely
@@ -32,7 +31,7 @@ func checkOptions(options []consumer.Option) (consumer.AllocateStrategy, error) 
 		}
 		o(set)
 	}
-	if set.TraceDispatcher != nil { // runs since WithTrace was applied, as will that of each membership
+	if set.TraceDispatcher != nil { // WithTrace starts one when the option is applied, here and in each membership
 		set.TraceDispatcher.Close()
 	}
 	switch {
@@ -52,16 +51,17 @@ func checkOptions(options []consumer.Option) (consumer.AllocateStrategy, error) 
 	return set.Strategy, nil
 }
 
-// newOf returns what an option of the client is applied to: the type cannot be
-// named, only inferred.
+// newOf returns a value to which options of the client can be applied. Its type is not exported and
+// can only be inferred.
 func newOf[Options any](func(*Options)) *Options { return new(Options) }
 
-// options are those of one membership.
+// options returns the client's options for one membership.
 func (d *Driver) options(m *member) []consumer.Option {
 	all := []consumer.Option{
 		consumer.WithPullThresholdForQueue(DefaultPullThreshold),
 		consumer.WithConsumeTimeout(DefaultConsumeTimeout),
-		consumer.WithInterceptor(m.intercept), // the outermost: the user's see what it lets through
+		// The outermost: the user's interceptors see only messages that it passes on.
+		consumer.WithInterceptor(m.intercept),
 	}
 	all = append(all, d.config.Options...)
 	if m.group != d.config.Group {

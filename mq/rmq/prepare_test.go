@@ -6,14 +6,15 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 )
 
-// Two operators who prepare at the same time: what is sent after the first was done
-// may be the coloured groups' own, and the second skips none of it.
+// Two operators prepare at the same time. Messages that are sent after the first operator is done
+// may belong to the coloured groups, and the second operator must not skip them.
 func TestPrepareAtOnce(t *testing.T) {
+	t.Parallel()
 	for name, step := range map[string]func(*rmq.Admin, context.Context, ...mq.Subscription) error{
 		"prepare": (*rmq.Admin).Prepare,
 		"skip":    (*rmq.Admin).Skip,
@@ -42,8 +43,9 @@ func TestPrepareAtOnce(t *testing.T) {
 	}
 }
 
-// A group that somebody runs is not moved: it owns messages by now, perhaps.
+// A group with members is not moved, because it may already own messages.
 func TestSkipWithMembers(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
 	a := newAdmin(t, s)
 	if err := a.Prepare(t.Context(), stockOrders); err != nil {

@@ -8,21 +8,20 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 )
 
-// Producer returns p with [Messages.Stamp] before each send. The messages of a
-// batch that is sent outside of a request begin one each.
+// Producer returns p with a call of [Messages.Stamp] before each send. In a batch that is sent
+// outside of a request, each message begins its own request.
 func (m *Messages) Producer(p rocketmq.Producer) rocketmq.Producer {
 	return decorate(m, p, p.RequestAsync)
 }
 
-// TransactionProducer returns p with [Messages.Stamp] before each send. The
-// listener's message carries what was written on it: see [Messages.Receive].
+// TransactionProducer returns p with a call of [Messages.Stamp] before each send. The message that
+// the listener receives contains the added properties, see [Messages.Receive].
 func (m *Messages) TransactionProducer(p rocketmq.TransactionProducer) rocketmq.TransactionProducer {
 	return transactional{p, m}
 }
 
-// producer is a producer that stamps. Callback is the type of the callback of
-// RequestAsync, which lies in an internal package of the client and cannot be
-// named, only inferred.
+// producer is a producer that stamps messages. Callback is the type of the callback of
+// RequestAsync. The type belongs to an internal package of the client, so it can only be inferred.
 type producer[Callback any] struct {
 	rocketmq.Producer
 	messages     *Messages
@@ -64,7 +63,7 @@ func (p *producer[Callback]) RequestAsync(ctx context.Context, ttl time.Duration
 	return p.requestAsync(p.messages.Stamp(ctx, msg), ttl, callback, msg)
 }
 
-// transactional is a transaction producer that stamps.
+// transactional is a transaction producer that stamps messages.
 type transactional struct {
 	rocketmq.TransactionProducer
 	messages *Messages

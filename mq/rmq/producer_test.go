@@ -17,7 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// producers are the two that a form of sending may need.
+// producers contains the two producers that a form of sending may need.
 type producers struct {
 	plain       rocketmq.Producer
 	transaction rocketmq.TransactionProducer
@@ -25,7 +25,7 @@ type producers struct {
 
 var errOther = errors.New("another result than the client's")
 
-// resultOf is the client's error, else whether its result came through.
+// resultOf returns the client's error, or errOther if the client's result did not arrive.
 func resultOf(came bool, err error) error {
 	if err == nil && !came {
 		return errOther
@@ -33,7 +33,7 @@ func resultOf(came bool, err error) error {
 	return err
 }
 
-// sendAsync returns what the callback got.
+// sendAsync returns the error that the callback received.
 func sendAsync(ctx context.Context, p producers, msgs ...*primitive.Message) error {
 	done := make(chan error, 1)
 	err := p.plain.SendAsync(ctx, func(_ context.Context, got *primitive.SendResult, err error) {
@@ -51,8 +51,8 @@ func message() *primitive.Message {
 	return msg
 }
 
-// forms are all forms of sending, each with how many messages it sends and the
-// call that the client gets.
+// forms contains all forms of sending, with the number of messages and the call that the client
+// receives.
 var forms = []struct {
 	name, call string
 	messages   int
@@ -94,7 +94,7 @@ var forms = []struct {
 		case err := <-done:
 			return err
 		default:
-			return errOther // a real client tells of a reply that did not come within 10 minutes
+			return errOther // a real client reports a missing reply after up to 10 minutes
 		}
 	}},
 	{"transaction", "transaction", 1, func(ctx context.Context, p producers) error {
@@ -103,8 +103,7 @@ var forms = []struct {
 	}},
 }
 
-// Every form of sending goes on with the request in the context, and begins one
-// where there is none.
+// Every form of sending continues the request in the context, or begins one if there is none.
 func TestForms(t *testing.T) {
 	tracer := newTracer(t, "web", channel("a", 0, "stock"))
 	for _, form := range forms {
@@ -169,15 +168,15 @@ func TestStartAndShutdownReachTheClient(t *testing.T) {
 	}
 }
 
-// A nil message is the client's to refuse.
+// A nil message is passed on, so that the client refuses it.
 func TestNilMessage(t *testing.T) {
 	if got := rmq.New(newTracer(t, "web")).Stamp(t.Context(), nil); got != t.Context() {
 		t.Errorf("another context")
 	}
 }
 
-// Messages outside of a request split by the share, each by itself, those of a
-// batch as well.
+// Messages outside of a request are split by the share. Each message is decided separately, also in
+// a batch.
 func TestRootsFollowTheShare(t *testing.T) {
 	const batches, size, percent = 500, 20, 10
 	messages := rmq.New(newTracer(t, "web", channel("a", percent, "stock")))
@@ -204,7 +203,7 @@ func TestRootsFollowTheShare(t *testing.T) {
 	}
 }
 
-// Messages of one trace are of one request, sent together or not.
+// Messages of one trace belong to one request, whether they are sent together or not.
 func TestRootsOfOneTraceAgree(t *testing.T) {
 	messages := rmq.New(newTracer(t, "web", channel("a", 50, "stock")), rmq.WithPropagator(nil))
 	f := newFake(rocketmq.Producer.RequestAsync)
@@ -227,7 +226,7 @@ func TestRootsOfOneTraceAgree(t *testing.T) {
 	}
 }
 
-// A producer of the channel sends in its own colour.
+// A producer of a service in the channel sends messages in its own colour.
 func TestRootOfTheChannelItself(t *testing.T) {
 	messages := rmq.New(newTracerOf(t, sdk.Identity{Service: "stock", Color: sdk.Blue}, channel("a", 50, "stock")))
 	for range 20 {
@@ -259,9 +258,10 @@ func TestRootByAttributes(t *testing.T) {
 	}
 }
 
-// A channel that became active since the request began is decided when a message
-// is sent, for the rest of the request.
+// If a channel has become active since the request began, the next message that is sent decides it
+// for the rest of the request.
 func TestChannelThatTheRequestDoesNotName(t *testing.T) {
+	t.Parallel()
 	messages := rmq.New(newTracer(t, "web", channel("a", 50, "stock"), channel("b", 50, "mail")))
 	ctx, _ := newTracer(t, "web", channel("b", 50, "mail")).Start(t.Context(), nil)
 	trail := tracing.FromContext(ctx)

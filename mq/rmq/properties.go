@@ -8,20 +8,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq/internal/stamp"
 )
 
-// Limits of the properties of a message. Their length travels as 16 bits with a
-// sign; the client and the broker add properties of their own (ids, the names of
-// groups and topics of up to 255 bytes), for which room is left.
+// Limits for the properties of a message. Their total length is encoded as a signed 16-bit number.
+// The client and the broker add properties of their own (IDs, and names of groups and topics of up
+// to 255 bytes), so some space is reserved.
 const (
 	wireProperties = 1<<15 - 1
 	reserved       = 2048
 	maxProperties  = wireProperties - reserved
 )
 
-// separators are the bytes between names, values and properties: none of them can
-// be part of one.
+// separators are the bytes between names, values and properties. Names and values cannot contain
+// them.
 const separators = "\x01\x02"
 
-// carrier is a message as one that is stamped.
+// carrier adapts a message to [stamp.Message].
 type carrier struct{ *primitive.Message }
 
 var _ stamp.Message = carrier{}
@@ -29,9 +29,8 @@ var _ stamp.Message = carrier{}
 // Get implements propagation.TextMapCarrier.
 func (c carrier) Get(key string) string { return c.GetProperty(key) }
 
-// Set implements propagation.TextMapCarrier. Without a value, or with one that
-// cannot be a property, there is none afterwards: what is left of an earlier send
-// does not travel.
+// Set implements propagation.TextMapCarrier. It removes the property if the value is empty or if
+// the key or the value contains a separator. So no property of an earlier send remains.
 func (c carrier) Set(key, value string) {
 	if value == "" || strings.ContainsAny(value, separators) || strings.ContainsAny(key, separators) {
 		c.RemoveProperty(key)
@@ -50,7 +49,7 @@ func (c carrier) Keys() []string {
 	return keys
 }
 
-// Excess implements [stamp.Message], in bytes as they travel.
+// Excess implements [stamp.Message]. It returns the excess in encoded bytes.
 func (c carrier) Excess() int {
 	size := -maxProperties
 	for k, v := range c.GetProperties() {

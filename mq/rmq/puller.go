@@ -9,16 +9,16 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/hooks"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 )
 
-// puller is one membership with [Config.QueueLock]: a loop of its own.
+// puller is one membership with [Config.QueueLock]. It runs its own pull loop.
 type puller struct {
 	membership
 
-	id       string // as brokers list it
+	id       string // client ID in the brokers' member lists
 	set      *settings
 	handlers map[string]Handler // by topic
 	loop     *pullloop.Loop
@@ -67,7 +67,7 @@ func (m *puller) Leave(ctx context.Context) error { return m.leaveOnce(ctx, m.le
 func (m *puller) leave(ctx context.Context) error {
 	err := m.loop.Leave(ctx)
 	m.set.close()
-	if err == nil { // else the brokers may be away
+	if err == nil { // otherwise the brokers may be unreachable
 		err = m.driver.await(ctx, &m.membership, false)
 	}
 	return err
@@ -90,7 +90,7 @@ func (m *puller) skip(msg *primitive.MessageExt) bool {
 	return len(m.userHooks(c, []*primitive.MessageExt{msg})) == 0
 }
 
-// handleOne has a message handled, in the context that the client gives handlers.
+// handleOne calls the handler for a message, with the same context values as in the client.
 func (m *puller) handleOne(msg *primitive.MessageExt) pullloop.Result {
 	growStack(len(m.group))
 	if m.set.limit != nil {
@@ -118,7 +118,7 @@ func (m *puller) call(ctx context.Context, msgs []*primitive.MessageExt, result 
 	h := m.handlers[msgs[0].Topic]
 	if h == nil {
 		result.ConsumeResult = consumer.ConsumeRetryLater
-		return fmt.Errorf("nobody handles topic %s", msgs[0].Topic)
+		return fmt.Errorf("no consumer handles topic %s", msgs[0].Topic)
 	}
 	last := func(ctx context.Context, req, reply any) error {
 		all, _ := req.([]*primitive.MessageExt)
@@ -143,7 +143,7 @@ func (m *puller) call(ctx context.Context, msgs []*primitive.MessageExt, result 
 	return m.set.interceptor(ctx, msgs, result, last)
 }
 
-// clientID returns the name of a member as the client makes it.
+// clientID returns the client ID of a member, in the client's format.
 func clientID(instance, unit string) string {
 	id := localIP() + "@" + instance
 	if unit != "" {
@@ -152,7 +152,7 @@ func clientID(instance, unit string) string {
 	return id
 }
 
-// localIP returns an address of the machine, for people to read.
+// localIP returns an address of the machine. It only makes the client ID readable for operators.
 func localIP() string {
 	all, _ := net.InterfaceAddrs()
 	for _, a := range all {

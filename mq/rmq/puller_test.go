@@ -14,16 +14,17 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 )
 
-// seenMessage is what a handler can see of a message and its surroundings.
+// seenMessage returns all values of a message and its context that a handler can read.
 func seenMessage(ctx context.Context, m *primitive.MessageExt) string {
 	of, _ := primitive.GetConsumerCtx(ctx)
 	concurrently, _ := primitive.GetConcurrentlyCtx(ctx)
 	properties := m.GetProperties()
 	delete(properties, primitive.PropertyConsumeStartTime)
-	delete(properties, primitive.PropertyMaxOffset) // as the queue was when it was pulled
+	delete(properties, primitive.PropertyMaxOffset) // depends on the time of the pull
 	delete(properties, primitive.PropertyRetryTopic)
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
@@ -36,9 +37,10 @@ func seenMessage(ctx context.Context, m *primitive.MessageExt) string {
 		list, primitive.GetMethod(ctx), of.ConsumerGroup[:5], of.MQ, len(of.Msgs), concurrently.MQ)
 }
 
-// Handlers see the same of a message whichever kind of member has it: plain, of a
-// batch, compressed, tagged, and after a failure.
+// Handlers see the same values with both kinds of members: for plain, batched, compressed and
+// tagged messages, and after a failure.
 func TestHandlersSeeTheSame(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithDelayLevels(time.Millisecond, time.Millisecond, time.Millisecond))
 	var mu sync.Mutex
 	seen := map[string]map[string][]string{}
@@ -55,7 +57,7 @@ func TestHandlersSeeTheSame(t *testing.T) {
 				defer mu.Unlock()
 				key := string(msgs[0].Body[:3])
 				text := seenMessage(ctx, msgs[0])
-				if msgs[0].ReconsumeTimes > 0 { // stored for each group
+				if msgs[0].ReconsumeTimes > 0 { // stored separately for each group
 					text = fmt.Sprint(msgs[0].Topic, msgs[0].MsgId, msgs[0].ReconsumeTimes, msgs[0].GetKeys(), msgs[0].GetTags())
 				}
 				seen[k.name][key] = append(seen[k.name][key], text)
@@ -78,7 +80,7 @@ func TestHandlersSeeTheSame(t *testing.T) {
 	send(primitive.NewMessage("orders", []byte("big"+strings.Repeat("x", 10_000))).WithKeys([]string{"a", "b"}))
 	send(primitive.NewMessage("orders", []byte("bad")).WithTag("red").WithKeys([]string{"k"}))
 	for _, k := range kinds {
-		eventually(t, "all handled by "+k.name, func() bool {
+		eventually.True(t, "all handled by "+k.name, func() bool {
 			mu.Lock()
 			defer mu.Unlock()
 			return len(seen[k.name]) == 5 && len(seen[k.name]["bad"]) == 2
@@ -93,7 +95,7 @@ func TestHandlersSeeTheSame(t *testing.T) {
 	}
 }
 
-// Interceptors and the limiter of the user are around each message that is handled.
+// The user's interceptors and limiter are called for each handled message.
 func TestInterceptors(t *testing.T) { withEach(t, testInterceptors) }
 
 func testInterceptors(t *testing.T, k kind) {
@@ -120,7 +122,7 @@ func testInterceptors(t *testing.T, k kind) {
 	m := join(t, d, "stock", marked("mine"))
 	p := newSender(t, s)
 	p.send(t, "mine", "order")
-	eventually(t, "handled", func() bool { return m.Stats().Owned == 1 && m.Stats().InFlight == 0 })
+	eventually.True(t, "handled", func() bool { return m.Stats().Owned == 1 && m.Stats().InFlight == 0 })
 	leave(t, m)
 	want := []string{"limit orders", "into a", "into b", "handler", "out of b 0", "out of a 0"}
 	if !slices.Equal(order, want) {
@@ -128,7 +130,8 @@ func testInterceptors(t *testing.T, k kind) {
 	}
 }
 
-// What the client refuses when it starts, and what cannot be read, is refused by name.
+// Join returns an error with the name of each option that the client would refuse or that cannot be
+// parsed.
 func TestQueueLockRefuses(t *testing.T) {
 	messages := rmq.New(newTracer(t, "mail"))
 	for want, o := range map[string]consumer.Option{

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -32,8 +32,9 @@ func newAdmin(t *testing.T, s *rocketmq.Server) *rmq.Admin {
 	return a
 }
 
-// Coloured groups begin at the end of each queue, once.
+// Coloured groups begin at the end of each queue. A second call of Prepare does not move them.
 func TestPrepare(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t)
 	a := newAdmin(t, s)
 	for range 2 {
@@ -66,9 +67,10 @@ func TestPrepare(t *testing.T) {
 	}
 }
 
-// What is in a queue that was added may be the coloured groups' own: preparing
-// again skips nothing of it.
+// The coloured groups may own the messages of a queue that was added later. A second call of
+// Prepare skips none of them.
 func TestPrepareAfterMoreQueues(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock"))
 	a := newAdmin(t, s)
 	if err := a.Prepare(t.Context(), stockOrders); err != nil {
@@ -84,20 +86,20 @@ func TestPrepareAfterMoreQueues(t *testing.T) {
 	}
 }
 
-// handling is which process handled a message in which group.
+// handling contains the process and the group that handled a message.
 type handling struct {
 	process sdk.Color
 	group   string
 }
 
-// journal is who handled what.
+// journal records which processes handled each message.
 type journal struct {
 	mu  sync.Mutex
 	all map[string][]handling
-	rpc map[string]sdk.Color // what the handler's own calls would go by
+	rpc map[string]sdk.Color // colour that the handler's own calls would use
 }
 
-// process is one consumer of orders.
+// process is one consumer of the topic orders.
 type process struct {
 	client *sdk.Client
 	runner *mq.Runner
@@ -134,11 +136,13 @@ func startProcessOf(t *testing.T, k kind, s *rocketmq.Server, source sdk.Source,
 	messages := rmq.New(tracing.New(client), rmq.WithHistory(history.History))
 	d, err := messages.Driver(rmq.Config{
 		Group: "stock", NameServers: []string{s.NameServerAddr()}, QueueLock: k.queueLock,
-		Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)}, // base is new as well
+		// The base group is new too.
+		Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+	rmq.RetrySoon(d)
 	if err := d.Subscribe("orders", consumer.MessageSelector{}, handle); err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +152,7 @@ func startProcessOf(t *testing.T, k kind, s *rocketmq.Server, source sdk.Source,
 	}
 	p := process{client, runner}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		defer cancel()
 		if err := client.Shutdown(ctx); err != nil {
 			t.Error(err)
@@ -163,8 +167,8 @@ func (j *journal) count() (n int) {
 	return len(j.all)
 }
 
-// A subscriber through a drain of blue: each message is handled by the group of
-// its colour, and by nobody of the drained colour.
+// Blue is drained while messages arrive. Each message is handled by the group of its colour, and
+// the drained processes handle none.
 func TestRelease(t *testing.T) { withEach(t, testRelease) }
 
 func testRelease(t *testing.T, k kind) {
@@ -196,15 +200,15 @@ func testRelease(t *testing.T, k kind) {
 		}
 	}
 	send(40)
-	eventually(t, "the first are handled", func() bool { return j.count() == sent })
+	eventually.True(t, "the first are handled", func() bool { return j.count() == sent })
 	drained := channel("a", 0, "stock")
 	drained.Revision = 18
 	put(t, source, sdk.ChannelDataID("a"), drained)
-	send(40) // while green takes over
+	send(40) // while green takes over the groups
 	ready(t, 18, blue, green)
 	began := sent
 	send(40)
-	eventually(t, "all are handled", func() bool { return j.count() == sent })
+	eventually.True(t, "all are handled", func() bool { return j.count() == sent })
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for body, by := range j.all {
@@ -240,11 +244,11 @@ func put(t *testing.T, source *sdk.MemorySource, dataID string, d interface{ Doc
 	source.Put(dataID, doc)
 }
 
-// ready waits until the processes know the channel's revision and are in the groups
-// that it asks for.
+// ready waits until the processes know the channel's revision and are members of the groups that it
+// requires.
 func ready(t *testing.T, revision int64, all ...process) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()
 	for _, p := range all {
 		if !p.client.WaitFor(ctx, "a", revision) {

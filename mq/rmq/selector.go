@@ -9,24 +9,25 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/selector"
 )
 
-// historyTimeout is how long a join waits for the history.
+// historyTimeout limits how long a join waits for the history.
 const historyTimeout = 10 * time.Second
 
-// selectors are what one membership subscribes with in place of what the user said.
+// selectors contains the selectors with which one membership subscribes in place of the user's.
 type selectors struct {
 	byTopic map[string]consumer.MessageSelector
-	// tags are the user's, of topics for which they became part of an expression. The
-	// client looks at tags again only if it knows of them, and the broker sorts by
-	// their hash while it goes by the subscription of a member that has tags.
+	// tags contains the user's tags for topics where the tags became part of an SQL92 expression.
+	// The member checks them itself: the client checks tags only for a tag selector, and the
+	// broker compares only their hash while the subscription of a member with a tag selector is in
+	// effect.
 	tags map[string][]string
 }
 
-// of returns the selector of a subscription.
+// of returns the selector for a subscription.
 func (s *selectors) of(sub subscription) consumer.MessageSelector {
 	if s != nil {
 		if own, ok := s.byTopic[sub.topic]; ok {
@@ -36,7 +37,7 @@ func (s *selectors) of(sub subscription) consumer.MessageSelector {
 	return sub.selector
 }
 
-// passes reports whether a message has one of the user's tags.
+// passes reports whether a message has one of the user's tags, or needs no check.
 func (s *selectors) passes(msg *primitive.MessageExt) bool {
 	if s == nil {
 		return true
@@ -45,9 +46,9 @@ func (s *selectors) passes(msg *primitive.MessageExt) bool {
 	return !ok || slices.Contains(tags, msg.GetTags())
 }
 
-// brokerSelectors returns what a new membership of the group subscribes with, so
-// that the brokers leave out most of what the group does not own; nil if they are
-// not to, or cannot.
+// brokerSelectors returns the selectors with which a new membership of the group subscribes, so
+// that the brokers filter out most messages that the group does not own. It returns nil if
+// BrokerFilter is off or a broker does not support it.
 func (d *Driver) brokerSelectors(ctx context.Context, brokers []remoting.Broker, group string) (*selectors, error) {
 	if !d.config.BrokerFilter {
 		return nil, nil
@@ -63,7 +64,7 @@ func (d *Driver) brokerSelectors(ctx context.Context, brokers []remoting.Broker,
 		err := d.cluster.CheckSQL(ctx, brokers, group, sub.topic, expression)
 		if _, refused := errors.AsType[*remoting.AnswerError](err); refused {
 			d.unfiltered.Do(func() {
-				d.log.Warn("bluegreen: no filter on the broker, all messages are fetched: it needs RocketMQ 5.0 and the setting enablePropertyFilter=true",
+				d.log.Warn("bluegreen: no filter on the broker, all messages are fetched: it needs RocketMQ 5.1.3 and the setting enablePropertyFilter=true",
 					"group", group, "topic", sub.topic, "expression", expression, "error", err)
 			})
 			return nil, nil
@@ -79,8 +80,8 @@ func (d *Driver) brokerSelectors(ctx context.Context, brokers []remoting.Broker,
 	return s, nil
 }
 
-// history returns that by which the brokers are told what the group owns. It waits
-// some time for that of a driver that runs, in the first seconds of the process.
+// history returns the history from which the selectors are derived. If the driver runs, it waits
+// for the first history of the process, for a limited time and only for the base group.
 func (d *Driver) history(ctx context.Context, group string) *mq.History {
 	d.mu.Lock()
 	follower := d.follower
@@ -98,8 +99,8 @@ func (d *Driver) history(ctx context.Context, group string) *mq.History {
 	return follower.History()
 }
 
-// both joins what the user selects with what the group owns. The tags that the
-// expression stands for come with it. It is not ok if there is nothing to add.
+// both combines the user's selector with the expression for the messages that the group owns. If
+// the user's selector has tags, it returns them too. ok is false if the selector needs no change.
 func both(user consumer.MessageSelector, owned string) (expression string, tags []string, ok bool) {
 	if owned == "" {
 		return "", nil, false

@@ -9,7 +9,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/hooks"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/sql92"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/sql92"
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 
@@ -42,7 +42,8 @@ func TestBoth(t *testing.T) {
 	}
 }
 
-// The broker goes by the hash of tags, and the client knows none of an expression.
+// The member checks tags again: the broker only compares hashes, and the client does not check tags
+// of an SQL expression.
 func TestTagsAreLookedAtAgain(t *testing.T) {
 	s := &selectors{tags: map[string][]string{"orders": {"Aa"}}}
 	for _, tt := range []struct {

@@ -7,24 +7,30 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 )
 
-// sendBackPause is between two tries to send a failed message back.
+// sendBackPause is the pause between two attempts to send a failed message back.
 const sendBackPause = time.Second
 
-// sendBack has the broker deliver a message that failed again, later, and reports
-// whether it will. The client would do it, but takes a broker that says no, as one
-// does that is busy, for one that agrees: the message is lost then. This asks until
-// the broker agrees, or the membership has ended: the message is the next member's.
+// sendBack returns a failed message to the broker for a later retry and reports whether the broker
+// accepted it. The client could do this itself, but it treats a refusal, such as that of a busy
+// broker, as success, and the message is lost. sendBack retries until the broker accepts the
+// message or the membership ends; in that case the next member handles the message. If the broker
+// refuses permanently, sendBack sends the message as a new one, as Java clients do.
 func (m *member) sendBack(ctx context.Context, msg *primitive.MessageExt) bool {
-	back := remoting.Returned{Group: m.group, Topic: msg.Topic, ID: msg.MsgId, LogOffset: msg.CommitLogOffset, MaxTries: m.consumer.tries()}
+	back := pullloop.Return(m.group, msg)
+	back.MaxTries = m.consumer.tries()
 	if how, ok := primitive.GetConcurrentlyCtx(ctx); ok {
 		back.Level = how.DelayLevelWhenNextConsume
 	}
 	for told := false; m.has(msg.Queue); told = true {
 		back.Broker = msg.Queue.BrokerName
 		err := m.driver.cluster.SendBack(ctx, back)
+		if remoting.IsRefusal(err) {
+			err = m.sendAnew(ctx, back)
+		}
 		if err == nil {
 			return true
 		}
@@ -42,8 +48,16 @@ func (m *member) sendBack(ctx context.Context, msg *primitive.MessageExt) bool {
 	return false
 }
 
-// has reports whether the client still has a queue, by its own name for it. What it
-// has lost comes to another member again.
+func (m *member) sendAnew(ctx context.Context, back remoting.Returned) error {
+	retries, err := m.driver.cluster.Route(ctx, retryTopic(m.group))
+	if err != nil {
+		return err
+	}
+	return m.driver.cluster.SendAnew(ctx, retries, back)
+}
+
+// has reports whether the client still has the queue, identified by the client's pointer. Messages
+// of a lost queue are delivered to another member.
 func (m *member) has(of *primitive.MessageQueue) bool {
 	if of == nil {
 		return false
@@ -54,7 +68,7 @@ func (m *member) has(of *primitive.MessageQueue) bool {
 	return q != nil && q.now != nil && q.now.of == of
 }
 
-// triesOf returns how often a consumer of the client has a message tried.
+// triesOf returns the maximum number of attempts for a message in a consumer of the client.
 func triesOf(c any) int {
 	option := reflect.ValueOf(c).Elem().FieldByName("option")
 	if !option.IsValid() {

@@ -10,13 +10,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 )
 
-// What a consumer of the client has unless its options say otherwise.
+// Defaults and limits of the client's consumers.
 const (
 	defaultPullBatch = 32
 	defaultHandlers  = 20
 	defaultTries     = 16
 	defaultThreshold = 1024
-	timestampLayout  = "20060102150405" // in UTC, as the client reads it
+	timestampLayout  = "20060102150405" // in UTC, as the client interprets it
 	defaultTimestamp = -30 * time.Minute
 	mostMessages     = 1024
 	mostThreshold    = 65535
@@ -25,7 +25,7 @@ const (
 	outOfRange       = "%s is %v, out of [%v, %v]"
 )
 
-// settings are what the client's options say to a member that pulls by itself.
+// settings contains the client's options for a member that pulls messages itself.
 type settings struct {
 	from        pullloop.From
 	batch       int
@@ -39,7 +39,7 @@ type settings struct {
 	close       func()
 }
 
-// readSettings applies the options as for a new consumer of the client: what they
+// readSettings applies the options as the client does for a new consumer. Anything that the options
 // start runs until close is called.
 func readSettings(options []consumer.Option) (*settings, error) {
 	set := newOf(consumer.WithConsumerModel(consumer.Clustering))
@@ -72,7 +72,8 @@ func readSettings(options []consumer.Option) (*settings, error) {
 	return s, nil
 }
 
-// complete sets what is not set, and refuses what the client refuses.
+// complete sets missing values to their defaults, and returns an error for values that the client
+// would refuse.
 func (s *settings) complete(threshold *int) error {
 	if s.tries == -1 {
 		s.tries = defaultTries

@@ -2,7 +2,7 @@ package rmq_test
 
 import (
 	"fmt"
-	"math"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -10,12 +10,14 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// opened is a source of the channel, with a history that has the subscription open.
+// opened returns a source with the channel, and a history in which the subscription is open.
 func opened(t *testing.T, ch *sdk.Channel) (*sdk.MemorySource, *mq.History) {
 	t.Helper()
 	source, err := sdk.NewMemorySource(ch)
@@ -34,17 +36,17 @@ func opened(t *testing.T, ch *sdk.Channel) (*sdk.MemorySource, *mq.History) {
 	return source, history
 }
 
-// A colour with a share of 1:99 that is not promoted handles its share of the
-// messages that begin a request, and none of the base group.
+// A colour that is not promoted handles the messages of its share, which begin requests, and no
+// messages of the base group.
 func TestShareOfMessages(t *testing.T) { withEach(t, testShareOfMessages) }
 
 func testShareOfMessages(t *testing.T, k kind) {
-	const coloured, base, part = 3000, 300, 0.01
+	const coloured, base, share = 300, 50, 10
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
 	if err := newAdmin(t, s).Prepare(t.Context(), stockOrders); err != nil {
 		t.Fatal(err)
 	}
-	ch := channel("a", 1, "stock")
+	ch := channel("a", share, "stock")
 	ch.Stage = sdk.PerColor[sdk.Stage]{Blue: sdk.Consuming, Green: sdk.Full}
 	source, _ := opened(t, ch)
 	j := &journal{all: map[string][]handling{}, rpc: map[string]sdk.Color{}}
@@ -64,27 +66,35 @@ func testShareOfMessages(t *testing.T, k kind) {
 		}
 	}
 	plain.send(t, "", numbered("base", base)...)
-	eventually(t, "all are handled", func() bool { return j.count() == coloured+base })
+	eventually.True(t, "all are handled", func() bool { return j.count() == coloured+base })
 
+	want := map[handling]int{}
+	for _, m := range s.Messages("orders") {
+		switch mq.Decision(m.Properties[tracing.Key], "a") {
+		case sdk.Blue:
+			want[handling{sdk.Blue, "stock__blue"}]++
+		case sdk.Green:
+			want[handling{sdk.Green, "stock__green"}]++
+		default:
+			want[handling{sdk.Green, "stock"}]++
+		}
+	}
+	if n := want[handling{sdk.Blue, "stock__blue"}]; n == 0 || n > coloured/2 {
+		t.Errorf("%d of %d messages are decided for blue, which has a share of %d%%", n, coloured, share)
+	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	by := map[handling]int{}
+	got := map[handling]int{}
 	for _, all := range j.all {
-		by[all[0]]++
+		got[all[0]]++
 	}
-	if n := by[handling{sdk.Blue, "stock"}]; n > 0 {
-		t.Errorf("blue handled %d messages of base", n)
-	}
-	got, sigma := float64(by[handling{sdk.Blue, "stock__blue"}]), math.Sqrt(coloured*part*(1-part))
-	if math.Abs(got-coloured*part) > 5*sigma { // one failure in a million runs
-		t.Errorf("blue handled %v of %d, want %v ± %.0f: %v", got, coloured, coloured*part, 5*sigma, by)
-	}
-	if by[handling{sdk.Green, "stock"}] != base {
-		t.Errorf("green handled %d messages of base, want %d: %v", by[handling{sdk.Green, "stock"}], base, by)
+	if !maps.Equal(got, want) {
+		t.Errorf("messages by process and group: got %v, want %v", got, want)
 	}
 }
 
-// How long the drained colour's messages wait for their new member.
+// TestTakeOver measures how long messages of the drained colour wait for a new member of their
+// group.
 func TestTakeOver(t *testing.T) { withEach(t, testTakeOver) }
 
 func testTakeOver(t *testing.T, k kind) {

@@ -1,13 +1,12 @@
 package rmq
 
-// stackRoom is what a handler's goroutine needs of stack before the user's code
-// begins, and some of what that needs.
+// stackRoom is the stack size that a handler's goroutine needs before the user's code starts, and
+// part of the stack size for that code.
 const stackRoom = 4 << 10
 
-// growStack makes the stack of the goroutine as large as all that follows needs,
-// in one step. The client begins a goroutine for each message; a stack that grows by
-// and by is copied each time, which costs more than the rest of what is done here
-// for a message. So does the pull loop.
+// growStack grows the goroutine's stack in one step to the size that the following calls need. The
+// client and the pull loop start a goroutine for each message. A stack that grows gradually is
+// copied each time, which costs more than the other work of this package for a message.
 //
 //go:noinline
 func growStack(i int) byte { //nolint:unparam // without a result the array would be left out

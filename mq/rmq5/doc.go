@@ -1,6 +1,6 @@
-// Package rmq5 takes the decisions of requests through the gRPC protocol of Apache
-// RocketMQ 5, which its proxies speak: producers are those of
-// github.com/apache/rocketmq-clients/golang/v5, consumers the package's own.
+// Package rmq5 carries the decisions of requests in Apache RocketMQ messages over the gRPC protocol
+// of RocketMQ 5 proxies. Producers are those of github.com/apache/rocketmq-clients/golang/v5.
+// Consumers are implemented in this package.
 //
 //	history := mq.Follow(client)
 //	messages := rmq5.New(tracing.New(client), rmq5.WithHistory(history.History))
@@ -10,26 +10,30 @@
 //	err = driver.Subscribe("orders", nil, handler)
 //	runner, err := driver.Run(history)
 //
-// What a message carries, which groups there are and who owns a message is the same as
-// with package rmq: producers of both may send to one topic, and consumers of any group
-// understand them.
+// Message properties, consumer groups and message ownership are the same as in package rmq.
+// Producers of both packages may send to one topic, and consumers of both packages can read the
+// messages.
 //
 // # Members
 //
-// A broker gives a message to whichever member of the group asks first, for half a
-// minute, and to another if it was not confirmed by then. Members have no queues, so
-// nothing is repeated because one joins or leaves. While a handler runs, the member asks
-// for more time. One that leaves waits for the last answers of the proxies, up to 5
-// seconds when there are no messages, and for the handlers.
+// A broker delivers a message to the first member of the group that asks for it. If the member does
+// not confirm the message within half a minute, another member gets it. Members have no queues, so
+// no message is repeated because a member joins or leaves. While a handler runs, the member extends
+// the time. A member that leaves waits for its handlers and for the last answers of the proxies,
+// which take up to 5 seconds if there are no messages.
 //
-// All members of a group must be of this kind: a consumer of rocketmq-client-go has its
-// queues for itself and goes by another count of what is done.
+// All members of a group must use this package. A consumer of rocketmq-client-go reads its queues
+// exclusively and has a separate record of consumed messages.
 //
-// # Why not the client's consumers
+// # Why the package does not use the client's consumers
 //
-// Those of v5.1.2 and v5.1.3 choose their client ids, so that nobody could tell the
-// members' colours; do not tell the proxy that they end, which lists them for two more
-// minutes; leave their goroutines and their connection behind; and say nothing when a
-// proxy refuses a confirmation. The package uses the client's protocol, and gives each
-// membership an id of its own, as rmq does.
+// The consumers of the client v5.1.2 and v5.1.3 have several limitations:
+//
+//   - They choose their client IDs, so that the colours of members cannot be derived from them.
+//   - They do not tell the proxy when they end, so the proxy lists them for two more minutes.
+//   - They leave goroutines and a connection behind.
+//   - They do not report when a proxy refuses a confirmation.
+//
+// This package uses the client's protocol and gives each membership its own client ID, as package
+// rmq does.
 package rmq5

@@ -15,46 +15,47 @@ import (
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/grpc"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// DefaultHandlers is how many messages a membership handles at a time, unless
-// [Config] says otherwise.
+// DefaultHandlers is the default maximum number of messages that a membership handles at the same
+// time. See [Config].
 const DefaultHandlers = 20
 
-// Handler handles a message. After an error, or a panic, the message comes again, as
-// often and after the times that the broker has for the group.
+// Handler handles a message. After an error or a panic, the broker delivers the message again. The
+// broker's settings of the group determine the number and the delays of retries.
 type Handler = func(ctx context.Context, msg *v2.Message) error
 
-// Config is what a user sets of a consumer.
+// Config contains the settings of a consumer.
 type Config struct {
 	// Group is the name of the base group.
 	Group string
-	// Endpoint is where the proxies are, as host:port; several with ";" between them.
+	// Endpoint is the address of the proxies as host:port. Separate several addresses with ";".
 	Endpoint string
-	// Remoting is the same for the port of the remoting protocol: only there does a
-	// proxy say who is a member of a group and how many messages wait. It need not be
-	// set when Endpoint has that port (8080 by default), which takes both protocols.
+	// Remoting is the address of the proxies' port for the remoting protocol. Only this protocol
+	// returns the members of a group and its backlog. It may be empty if Endpoint refers to that
+	// port (8080 by default), which accepts both protocols.
 	Remoting string
-	// Credentials are for clusters with access control.
+	// Credentials are used for clusters with access control.
 	Credentials credentials.SessionCredentials
-	// TLS is for proxies that ask for it; nil: none. It is not for Remoting.
+	// TLS is the configuration for proxies that require TLS; nil: no TLS. It does not apply to
+	// Remoting.
 	TLS *tls.Config
-	// Handlers is how many messages each membership handles at a time:
-	// [DefaultHandlers] if it is 0.
+	// Handlers is the maximum number of messages that each membership handles at the same time. 0
+	// stands for [DefaultHandlers].
 	Handlers int
-	// BrokerFilter lets the brokers leave out messages that a group is certain not to
-	// own, by an SQL92 expression; a filter of [Driver.Subscribe] becomes part of it.
-	// Who owns a message is decided as without. RocketMQ 5.3.3 needs no setting for it.
-	// If a broker refuses, the driver logs that, once, and does without.
+	// BrokerFilter lets the brokers filter out messages that a group is certain not to own, with an
+	// SQL92 expression. The expression includes the filter of [Driver.Subscribe]. The filter does
+	// not change the owner of a message. RocketMQ 5.3.3 needs no setting for it. If a broker
+	// refuses the expression, the driver logs it once and works without the filter.
 	BrokerFilter bool
 }
 
-// Driver takes part in groups through proxies of RocketMQ 5. Create one with
-// [Messages.Driver]. Its methods may be called concurrently.
+// Driver joins consumer groups through proxies of RocketMQ 5. Create one with [Messages.Driver].
+// Its methods may be called concurrently.
 type Driver struct {
 	messages  *Messages
 	config    Config
@@ -64,12 +65,13 @@ type Driver struct {
 	names     *clientid.Instances
 	log       *slog.Logger
 
-	logOnce sync.Once // that the brokers do not filter
+	logOnce sync.Once // for the warning that the brokers do not filter
 
 	mu            sync.Mutex
-	joined        bool // once: no more subscriptions
+	joined        bool // a join has begun; no more subscriptions are accepted
 	subscriptions []subscription
-	follower      *mq.Follower // of Run
+	follower      *mq.Follower // set by Run
+	running       bool         // Run was called
 }
 
 var _ mq.Driver = (*Driver)(nil)
@@ -80,8 +82,8 @@ type subscription struct {
 	handler Handler
 }
 
-// Driver returns a driver. Add subscriptions to it, let it run, and close it when all
-// memberships are left.
+// Driver returns a driver. Add subscriptions to it, run it, and close it after all memberships have
+// ended.
 func (m *Messages) Driver(c Config) (*Driver, error) {
 	if c.Group == "" || c.Endpoint == "" {
 		return nil, errors.New("a RocketMQ consumer needs a group and an endpoint")
@@ -108,8 +110,8 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	}, nil
 }
 
-// Subscribe adds a topic, before the driver runs; a filter of nil selects all of its
-// messages. A topic can be there once: two handlers of one topic are two groups.
+// Subscribe adds a topic. Call it before the driver runs. A nil filter selects all messages of the
+// topic. Each topic can be added only once; a second handler for a topic needs its own group.
 func (d *Driver) Subscribe(topic string, filter *v2.FilterExpression, h Handler) error {
 	if filter == nil {
 		filter = &v2.FilterExpression{Type: v2.FilterType_TAG, Expression: "*"}
@@ -128,7 +130,7 @@ func (d *Driver) Subscribe(topic string, filter *v2.FilterExpression, h Handler)
 	return nil
 }
 
-// subscribed returns the subscriptions, to which none is added from now on.
+// subscribed returns the subscriptions. After this call, Subscribe returns an error.
 func (d *Driver) subscribed() []subscription {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -136,26 +138,43 @@ func (d *Driver) subscribed() []subscription {
 	return d.subscriptions
 }
 
-// Run lets the driver's subscriptions run by the rules and the history, see
-// [mq.Run], and closes the driver in the client's shutdown. Subscribe before; a
-// driver without a subscription is an error.
+// Run joins the groups of the driver's subscriptions by the traffic rules and the history, see
+// [mq.Run]. It closes the driver when the client shuts down. Add subscriptions before; Run returns
+// an error if there are none, or if the driver already runs.
 func (d *Driver) Run(history *mq.Follower, opts ...mq.RunnerOption) (*mq.Runner, error) {
-	d.mu.Lock()
-	d.follower = history
-	d.mu.Unlock()
-	var topics []string
-	for _, s := range d.subscribed() {
-		topics = append(topics, s.topic)
-	}
-	if len(topics) == 0 {
-		return nil, fmt.Errorf("group %s runs without a subscription", d.config.Group)
+	topics, err := d.begin(history)
+	if err != nil {
+		return nil, fmt.Errorf("group %s %w", d.config.Group, err)
 	}
 	client := d.messages.client()
 	client.OnShutdown(sdk.StopClients, "rocketmq "+d.config.Group, func(context.Context) error { return d.Close() })
 	return mq.Run(client, history, d.config.Group, topics, d, opts...), nil
 }
 
-// history returns that by which the brokers are told what a group owns.
+var (
+	errRuns  = errors.New("already runs")
+	errEmpty = errors.New("runs without a subscription")
+)
+
+// begin ends the time for subscriptions and returns their topics. It returns an error if the driver
+// cannot run.
+func (d *Driver) begin(history *mq.Follower) (topics []string, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case d.running:
+		return nil, errRuns
+	case len(d.subscriptions) == 0:
+		return nil, errEmpty
+	}
+	d.running, d.joined, d.follower = true, true, history
+	for _, s := range d.subscriptions {
+		topics = append(topics, s.topic)
+	}
+	return topics, nil
+}
+
+// history returns the history from which the broker filters are derived.
 func (d *Driver) history() *mq.History {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -172,7 +191,7 @@ func (d *Driver) unfiltered(group, topic string, why error) {
 	})
 }
 
-// Close ends the driver's connections. Leave all memberships before.
+// Close closes the driver's connections. End all memberships first.
 func (d *Driver) Close() error {
 	d.proxies.close()
 	d.remoting.Close()

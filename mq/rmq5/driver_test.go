@@ -43,7 +43,7 @@ func newDriver(t *testing.T, p *proxy, c rmq5.Config, h rmq5.Handler) *rmq5.Driv
 
 func all(context.Context, string, mq.Stamp) (bool, error) { return true, nil }
 
-// book is what handlers were given.
+// book records the messages that handlers received.
 type book struct {
 	mu     sync.Mutex
 	bodies []string
@@ -62,7 +62,7 @@ func (b *book) sorted() []string {
 	return slices.Sorted(slices.Values(b.bodies))
 }
 
-// What the group does not own is confirmed and not handled.
+// Messages that the group does not own are confirmed without a call of the handler.
 func TestOwnedAndForeign(t *testing.T) {
 	p, b := startProxy(t, "stock"), &book{}
 	d := newDriver(t, p, rmq5.Config{}, b.handle)
@@ -91,7 +91,49 @@ func TestOwnedAndForeign(t *testing.T) {
 	}
 }
 
-// A message whose handler fails or panics comes again.
+// A driver runs once: two runners would join the same groups.
+func TestRunsOnce(t *testing.T) {
+	p := startProxy(t)
+	source, err := sdk.NewMemorySource()
+	do(t, err)
+	client, err := sdk.NewClient(sdk.Identity{Service: "stock"}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
+	do(t, err)
+	t.Cleanup(func() { do(t, client.Shutdown(context.Background())) })
+	d, err := newMessages(t).Driver(rmq5.Config{Group: "stock", Endpoint: p.addr})
+	do(t, err)
+	history := mq.Follow(client)
+	if _, err := d.Run(history); err == nil || err.Error() != "group stock runs without a subscription" {
+		t.Errorf("without a subscription: %v", err)
+	}
+	do(t, d.Subscribe("orders", nil, new(book).handle))
+	if _, err := d.Run(history); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := d.Run(history); err == nil || err.Error() != "group stock already runs" {
+		t.Errorf("second Run: %v", err)
+	}
+}
+
+// Join returns when its context ends, even if the broker does not answer.
+func TestJoinEndsWithItsContext(t *testing.T) {
+	p := startProxy(t, "stock")
+	p.stalled = make(chan struct{}, 1)
+	d := newDriver(t, p, rmq5.Config{}, new(book).handle)
+	ctx, cancel := context.WithCancelCause(t.Context())
+	joined := make(chan error, 1)
+	go func() {
+		_, err := d.Join(ctx, "stock", all)
+		joined <- err
+	}()
+	<-p.stalled
+	late := errors.New("too late")
+	cancel(late)
+	if err := <-joined; !errors.Is(err, late) {
+		t.Errorf("got %v, want %v", err, late)
+	}
+}
+
+// A message whose handler fails or panics is delivered again.
 func TestFailuresComeAgain(t *testing.T) {
 	p, b := startProxy(t, "stock"), &book{}
 	d := newDriver(t, p, rmq5.Config{}, func(ctx context.Context, msg *v2.Message) error {
@@ -113,8 +155,8 @@ func TestFailuresComeAgain(t *testing.T) {
 	}
 }
 
-// A member that leaves ends what it has begun, and leaves the rest to the others:
-// nothing is handled twice.
+// A member that leaves finishes the messages that it has begun and leaves the others to other
+// members. No message is handled twice.
 func TestLeaveWaitsForHandlers(t *testing.T) {
 	p, b := startProxy(t, "stock"), &book{}
 	begun, release := make(chan struct{}, 9), make(chan struct{})
@@ -151,7 +193,7 @@ func TestLeaveWaitsForHandlers(t *testing.T) {
 	}
 }
 
-// A handler that does not end keeps nobody: its message is given to others.
+// A handler that does not end does not block Leave. Its message is delivered to another member.
 func TestLeaveHasALimit(t *testing.T) {
 	p := startProxy(t, "stock")
 	begun, release := make(chan struct{}, 9), make(chan struct{})
@@ -176,7 +218,7 @@ func TestLeaveHasALimit(t *testing.T) {
 	until(t, "the handler ends", func() bool { return m.Stats().InFlight == 0 })
 }
 
-// A confirmation that the proxy does not answer is given again.
+// A confirmation is repeated until the proxy answers it.
 func TestConfirmationsAreInsistedOn(t *testing.T) {
 	p, b := startProxy(t, "stock"), &book{}
 	p.mute = 2
@@ -190,12 +232,13 @@ func TestConfirmationsAreInsistedOn(t *testing.T) {
 	}
 }
 
-// The brokers are told what a group owns, unless they know no such filters.
+// The member sends the brokers a filter for the messages that the group owns, unless they refuse
+// it.
 func TestBrokerFilter(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		refuse v2.Code
-		want   []string // filters, one after the other
+		want   []string // filters in the order of the requests
 	}{
 		{"taken", 0, []string{"TAGS IN ('x') AND (bluegreen CONTAINS ':b:')"}},
 		{"refused", v2.Code_ILLEGAL_FILTER_EXPRESSION, []string{"TAGS IN ('x') AND (bluegreen CONTAINS ':b:')", "x"}},
@@ -249,7 +292,8 @@ func TestSubscriptions(t *testing.T) {
 	}
 }
 
-// Brokers let clients join a group that is not there, and give them nothing.
+// Brokers accept clients that join a missing group, and deliver no messages to them. Join therefore
+// returns an error.
 func TestNoGroupNoTopic(t *testing.T) {
 	p, b := startProxy(t, "stock"), &book{}
 	d := newDriver(t, p, rmq5.Config{}, b.handle)

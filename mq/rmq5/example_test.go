@@ -13,7 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// A subscriber's groups follow the rules until client.Shutdown.
+// The driver joins and leaves the subscriber's groups by the traffic rules until client.Shutdown.
 func Example() {
 	run := func(client *sdk.Client) error {
 		history := mq.Follow(client)
@@ -35,7 +35,7 @@ func Example() {
 	_ = run
 }
 
-// The producers of a process are wrapped where they are created.
+// Wrap the producers of a process where you create them.
 func ExampleMessages_Producer() {
 	var tracer *tracing.Tracer // of the process
 	messages := rmq5.New(tracer)

@@ -9,13 +9,13 @@ import (
 	golang "github.com/apache/rocketmq-clients/golang/v5"
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// route returns the brokers of a topic, each once.
+// route returns the brokers of a topic, without duplicates.
 func (d *Driver) route(ctx context.Context, topic string) (brokers []*v2.Broker, err error) {
 	proxy, err := d.proxies.at(d.endpoints)
 	if err != nil {
@@ -54,7 +54,7 @@ func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Calle
 	return members, strangers, nil
 }
 
-// routes returns those of all topics, as the remoting protocol has them: to a proxy.
+// routes returns the routes of all topics in the remoting protocol. They lead to a proxy.
 func (d *Driver) routes(ctx context.Context) (routes []*remoting.Route, err error) {
 	for _, s := range d.subscribed() {
 		r, err := d.remoting.Route(ctx, s.topic)
@@ -66,24 +66,27 @@ func (d *Driver) routes(ctx context.Context) (routes []*remoting.Route, err erro
 	return routes, nil
 }
 
-// Backlog implements [mq.Driver]. Messages that a member has, and that are neither
-// confirmed nor to come again, are not among those that the broker counts.
+// Backlog implements [mq.Driver]. The broker does not count messages that a member is handling.
 func (d *Driver) Backlog(ctx context.Context, group string) (int64, error) {
 	var topics []string
 	for _, s := range d.subscribed() {
-		topics = append(topics, s.topic, remoting.RetryPrefix+group+"_"+s.topic)
+		topics = append(append(topics, s.topic), remoting.ProxyRetryTopics(group, s.topic)...)
 	}
 	return d.remoting.Backlog(ctx, group, topics...)
 }
 
-// noExpression is refused by every broker.
+// noExpression is an invalid expression that every broker refuses.
 const noExpression = "("
 
-// check returns an error if the broker does not know the group, and will not. Proxies let
-// clients join such a group without a word. The broker is asked for messages in a way
-// that it refuses, if not for want of the group.
-func (l *line) check() error {
-	msgs, err := l.receive(1, &v2.FilterExpression{Type: v2.FilterType_SQL, Expression: noExpression})
+// check returns an error if the broker does not have the group and will not create it. Proxies
+// accept clients that join such a group without an error. So check requests messages with an
+// invalid filter: the broker refuses the request either because of the filter or because the group
+// is missing. The request ends with ctx, but does not have its deadline: proxies refuse short ones.
+func (l *line) check(ctx context.Context) error {
+	call, cancel := context.WithCancel(l.member.calls)
+	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
+	msgs, err := l.receive(call, 1, &v2.FilterExpression{Type: v2.FilterType_SQL, Expression: noExpression})
 	for _, msg := range msgs {
 		l.change(receiptOf(msg), 0)
 	}
@@ -93,5 +96,8 @@ func (l *line) check() error {
 	if _, refused := errors.AsType[*golang.ErrRpcStatus](err); refused {
 		return nil
 	}
-	return err
+	if err != nil {
+		return errors.Join(fmt.Errorf("broker %s: %w", l.place.broker, err), context.Cause(ctx))
+	}
+	return nil
 }

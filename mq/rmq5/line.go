@@ -18,24 +18,25 @@ import (
 )
 
 const (
-	// pollTime is how long a proxy waits for a message: its shortest. It does not notice
-	// meanwhile that one is to come again, and a member that leaves waits for its answer.
+	// pollTime is how long a proxy waits for a message. It is the shortest time that proxies allow.
+	// During the wait, a proxy does not notice messages that are due for a retry, and a member that
+	// leaves has to wait for the answer.
 	pollTime   = 5 * time.Second
-	pollMargin = 5 * time.Second // a proxy waits until that is left of the call's time
-	mostAtOnce = 32              // messages in one answer, and in one confirmation
+	pollMargin = 5 * time.Second // a proxy answers when this much of the call's timeout is left
+	mostAtOnce = 32              // maximum number of messages in one answer and in one confirmation
 
-	// invisible is how long a message is this member's, unless it says that it needs more
-	// time: by then others get it.
+	// invisible is the time for which a delivered message belongs to this member. If the member
+	// does not extend it, another member gets the message.
 	invisible   = 30 * time.Second
 	renewPeriod = 10 * time.Second
 
-	errorPause = time.Second // after a proxy or a broker has failed
+	errorPause = time.Second // after an error of a proxy or a broker
 	callPause  = 200 * time.Millisecond
 
-	shortestDelay = time.Second // of a message that failed
+	shortestDelay = time.Second // minimum delay before a failed message is delivered again
 )
 
-// line takes the messages of one topic from one broker.
+// line receives the messages of one topic from one broker.
 type line struct {
 	member       *member
 	proxy        v2.MessagingServiceClient
@@ -45,14 +46,15 @@ type line struct {
 	taking       context.Context
 	stop         context.CancelFunc
 
-	plain    bool   // messages are not selected by what the group owns
-	refused  error  // why not
-	trouble  string // the last error, which is logged once
+	plain    bool   // the filter does not include what the group owns
+	refused  error  // the broker's reason for refusing that filter
+	trouble  string // the last error; repetitions are not logged
 	confirms chan *receipt
 }
 
-// run takes messages until the member leaves or the broker has the topic no more, and
-// returns when the last of them is over. What it has asked for by then it handles.
+// run receives messages until the member leaves or the broker no longer has the topic. It also
+// handles the messages of requests that are then still in progress. It returns when all messages
+// are completed.
 func (l *line) run() {
 	defer l.stop()
 	l.confirms = make(chan *receipt, mostAtOnce)
@@ -63,7 +65,7 @@ func (l *line) run() {
 	defer work.Wait()
 	for l.reserve(l.taking) {
 		free := 1 + cap(l.member.handlers) - len(l.member.handlers)
-		msgs, err := l.receive(min(free, mostAtOnce), l.filter())
+		msgs, err := l.receive(l.member.calls, min(free, mostAtOnce), l.filter())
 		if len(msgs) == 0 {
 			<-l.member.handlers
 		}
@@ -77,7 +79,7 @@ func (l *line) run() {
 	}
 }
 
-// reserve waits until another message can be handled, or ctx ends.
+// reserve waits until another message can be handled. It returns false if ctx ends first.
 func (l *line) reserve(ctx context.Context) bool {
 	if ctx.Err() != nil {
 		return false
@@ -90,7 +92,7 @@ func (l *line) reserve(ctx context.Context) bool {
 	}
 }
 
-// receipt is by what a proxy knows that a message was given to this member.
+// receipt identifies the delivery of a message to this member.
 type receipt = v2.AckMessageEntry
 
 func receiptOf(msg *v2.Message) *receipt {
@@ -98,7 +100,7 @@ func receiptOf(msg *v2.Message) *receipt {
 	return &receipt{MessageId: s.GetMessageId(), ReceiptHandle: s.GetReceiptHandle()}
 }
 
-// settle brings a message to its end.
+// settle handles a message and reports the result to the proxy.
 func (l *line) settle(msg *v2.Message) {
 	r := receiptOf(msg)
 	release := l.hold(r)
@@ -115,7 +117,8 @@ func (l *line) settle(msg *v2.Message) {
 	}
 }
 
-// hold keeps a message this member's until release is called.
+// hold keeps extending the time for which the message belongs to this member, until release is
+// called.
 func (l *line) hold(r *receipt) (release func()) {
 	ctx, cancel := context.WithCancel(l.member.calls)
 	ended := make(chan struct{})
@@ -138,9 +141,9 @@ func (l *line) hold(r *receipt) (release func()) {
 	}
 }
 
-// receive returns what the broker has for the group by a filter, and waits for it.
-func (l *line) receive(most int, filter *v2.FilterExpression) (msgs []*v2.Message, err error) {
-	ctx, cancel := context.WithTimeout(l.member.as(l.member.calls), pollTime+pollMargin)
+// receive requests messages that match the filter and waits for them.
+func (l *line) receive(ctx context.Context, most int, filter *v2.FilterExpression) (msgs []*v2.Message, err error) {
+	ctx, cancel := context.WithTimeout(l.member.as(ctx), pollTime+pollMargin)
 	defer cancel()
 	stream, err := l.proxy.ReceiveMessage(ctx, &v2.ReceiveMessageRequest{
 		Group:        &v2.Resource{Name: l.member.group},
@@ -163,8 +166,8 @@ func (l *line) receive(most int, filter *v2.FilterExpression) (msgs []*v2.Messag
 	return msgs, err
 }
 
-// filter is what the broker selects messages by. It is that of the user, unless what the
-// group owns is a part of it.
+// filter returns the filter for the broker. It is the user's filter, combined with an expression
+// for the messages that the group owns if possible.
 func (l *line) filter() *v2.FilterExpression {
 	d, user := l.member.driver, l.subscription.filter
 	if !d.config.BrokerFilter || l.plain {
@@ -184,8 +187,9 @@ func (l *line) filter() *v2.FilterExpression {
 	return &v2.FilterExpression{Type: v2.FilterType_SQL, Expression: expression}
 }
 
-// withoutFilter reports whether a broker that refuses is to be asked without what the
-// group owns, which may be why. If it refuses that as well, the reason is another one.
+// withoutFilter reports whether to repeat a refused request with only the user's filter, because
+// the added expression may be the reason. If the broker refuses that request as well, there is
+// another reason.
 func (l *line) withoutFilter(err error) bool {
 	_, refused := errors.AsType[*golang.ErrRpcStatus](err)
 	if !refused || !l.plain && l.filter() == l.subscription.filter {
@@ -198,7 +202,7 @@ func (l *line) withoutFilter(err error) bool {
 	return l.plain
 }
 
-// report logs an error, each once, and waits after it.
+// report logs an error, unless it repeats the previous one, and then waits.
 func (l *line) report(err error) {
 	if l.taking.Err() != nil || l.withoutFilter(err) {
 		return
@@ -219,7 +223,7 @@ func (l *line) report(err error) {
 	pause.For(l.taking, errorPause)
 }
 
-// confirm tells the proxy which messages are over, as many at once as there are.
+// confirm sends confirmations to the proxy. It combines all that are pending into one request.
 func (l *line) confirm() {
 	for r := range l.confirms {
 		all := []*receipt{r}
@@ -237,8 +241,8 @@ func (l *line) confirm() {
 	}
 }
 
-// confirmAll confirms messages. Those whose time is over, as after a proxy was gone, are
-// somebody else's by now.
+// confirmAll confirms messages. If their time has expired, for example while a proxy was
+// unreachable, other members have them by now.
 func (l *line) confirmAll(all []*receipt) {
 	m, lost := l.member, 0
 	err := m.insist(func(ctx context.Context) error {
@@ -275,8 +279,8 @@ func (l *line) confirmAll(all []*receipt) {
 	}
 }
 
-// change has a message come again after some time, unless it is confirmed before. If
-// that fails it comes again when its time is over.
+// change sets the time after which a message is delivered again unless it is confirmed first. If
+// the call fails, the previous time applies.
 func (l *line) change(r *receipt, after time.Duration) {
 	m := l.member
 	ctx, cancel := context.WithTimeout(m.as(m.calls), callTimeout)
@@ -293,8 +297,8 @@ func (l *line) change(r *receipt, after time.Duration) {
 	r.ReceiptHandle = answer.GetReceiptHandle()
 }
 
-// insist makes a call until it works, or it is too late: the membership has ended, or
-// others have the messages.
+// insist repeats a call until it succeeds. It gives up when the membership has ended or when other
+// members have the messages.
 func (m *member) insist(call func(context.Context) error) error {
 	for begin := time.Now(); ; {
 		ctx, cancel := context.WithTimeout(m.as(m.calls), callTimeout)
@@ -307,7 +311,7 @@ func (m *member) insist(call func(context.Context) error) error {
 	}
 }
 
-// delay is when a message comes again that failed at its n-th attempt.
+// delay returns the time after which a message is delivered again whose n-th attempt failed.
 func delay(policy *v2.RetryPolicy, n int) time.Duration {
 	if next := policy.GetCustomizedBackoff().GetNext(); len(next) > 0 {
 		return next[min(max(n, 1), len(next))-1].AsDuration()

@@ -16,28 +16,27 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// routePeriod is how often a member asks which brokers have its topics.
+// routePeriod is the interval at which a member reads the brokers of its topics.
 const routePeriod = 30 * time.Second
 
-// member is one membership: a client of its own to the proxies. Brokers give each
-// message to whichever member asks first, so nothing is shared out anew when one
-// comes or goes.
+// member is one membership. It is a separate client of the proxies. Brokers deliver each message to
+// the first member that asks for it, so there is no rebalance when a member joins or leaves.
 type member struct {
 	driver *Driver
 	group  string
-	id     string // of the client
+	id     string // client ID
 	judge  mq.Judge
 
-	taking context.Context // ends when no more messages are taken
+	taking context.Context // ends when no more messages may be requested
 	stop   context.CancelFunc
-	calls  context.Context // ends when the membership has, or a leave has no more time
+	calls  context.Context // ends with the membership or at the deadline of Leave
 	cut    context.CancelFunc
 
-	handlers chan struct{}  // one element for each message that is judged or handled
-	work     sync.WaitGroup // messages that were taken, and what takes them
+	handlers chan struct{}  // contains one element for each message that is judged or handled
+	work     sync.WaitGroup // goroutines that receive and handle messages
 
 	mu       sync.Mutex
-	presence map[string]*presence // by the proxy's name
+	presence map[string]*presence // by the name of the proxy
 	lines    map[place]*line
 
 	leaving sync.Once
@@ -46,7 +45,7 @@ type member struct {
 	owned, skipped, failed, inFlight, held, unconfirmed atomic.Int64
 }
 
-// place is where a topic is.
+// place is a topic on a broker.
 type place struct{ topic, broker string }
 
 // Join implements [mq.Driver].
@@ -79,15 +78,15 @@ func (m *member) join(ctx context.Context) error {
 				return
 			}
 			if err := m.spread(m.taking); err != nil && m.taking.Err() == nil {
-				m.driver.log.Warn("bluegreen: routes of a consumer group are not known anew", "group", m.group, "error", err)
+				m.driver.log.Warn("bluegreen: routes of a consumer group could not be refreshed", "group", m.group, "error", err)
 			}
 		}
 	})
 	return nil
 }
 
-// spread begins to take messages at each broker that has a topic, and ends it where a
-// topic is no more.
+// spread starts to receive messages at each broker that has a topic of the member, and stops at
+// brokers that no longer have it.
 func (m *member) spread(ctx context.Context) error {
 	found := map[place]bool{}
 	for _, s := range m.driver.subscribed() {
@@ -114,8 +113,8 @@ func (m *member) spread(ctx context.Context) error {
 	return nil
 }
 
-// take begins to take messages of a topic from a broker, once the proxy that leads
-// there knows the member.
+// take starts to receive messages of a topic from a broker. It first registers the member at the
+// broker's proxy.
 func (m *member) take(ctx context.Context, at place, s subscription, b *v2.Broker) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -135,7 +134,7 @@ func (m *member) take(ctx context.Context, at place, s subscription, b *v2.Broke
 		m.presence[name] = p
 	}
 	l := &line{member: m, proxy: proxy, place: at, subscription: s, presence: m.presence[name]}
-	if err := l.check(); err != nil {
+	if err := l.check(ctx); err != nil {
 		return err
 	}
 	l.taking, l.stop = context.WithCancel(m.taking)
@@ -157,12 +156,13 @@ func (m *member) Leave(ctx context.Context) error {
 	return m.left
 }
 
-// leave ends the membership so that nothing is handled twice:
+// leave ends the membership without repeating messages:
 //
-//  1. No more messages are asked for. What the last answers bring is handled: a request
-//     that is given up can take a message along, which nobody has for a while then.
-//  2. Handlers end, and the proxy says that their messages are confirmed.
-//  3. The proxy is told that the member goes.
+//  1. The member sends no further requests for messages. It handles the messages of requests that
+//     are in progress: the proxy may already have assigned a message to a cancelled request, and
+//     no other member would get that message for a while.
+//  2. The handlers end, and the proxy acknowledges the confirmations of their messages.
+//  3. The member unregisters from the proxies.
 func (m *member) leave(ctx context.Context) (err error) {
 	m.stop()
 	done := make(chan struct{})
@@ -181,7 +181,7 @@ func (m *member) leave(ctx context.Context) (err error) {
 	return errors.Join(err, m.end())
 }
 
-// end tells the proxies that the member goes.
+// end unregisters the member from the proxies.
 func (m *member) end() (err error) {
 	m.cut()
 	m.mu.Lock()
@@ -200,16 +200,16 @@ func (m *member) Stats() mq.MemberStats {
 	}
 }
 
-// verdict says what becomes of a message that was taken.
+// verdict is the decision about a received message.
 type verdict int
 
 const (
-	leave   verdict = iota // to the others, at once
-	confirm                // it is over
-	again                  // later
+	leave   verdict = iota // deliver it to another member at once
+	confirm                // it is completed
+	again                  // deliver it again later
 )
 
-// settle judges a message, and handles it if the group owns it.
+// settle judges a message and handles it if the group owns it.
 func (m *member) settle(msg *v2.Message, handler Handler) verdict {
 	stamp, _ := mq.ReadStamp(msg.GetUserProperties()[mq.KeyEpoch], msg.GetUserProperties()[tracing.Key])
 	m.held.Add(1)
@@ -229,8 +229,8 @@ func (m *member) settle(msg *v2.Message, handler Handler) verdict {
 
 type groupKey struct{}
 
-// GroupOf returns the consumer group whose message a handler has, by the handler's
-// context; "" if it is of no handler.
+// GroupOf returns the consumer group for which a handler received its message. ctx is the handler's
+// context. For other contexts, GroupOf returns "".
 func GroupOf(ctx context.Context) string {
 	group, _ := ctx.Value(groupKey{}).(string)
 	return group
@@ -239,7 +239,7 @@ func GroupOf(ctx context.Context) string {
 // handle runs the handler in the context of the message's request.
 func (m *member) handle(msg *v2.Message, handler Handler) (ok bool) {
 	messages, system := m.driver.messages, msg.GetSystemProperties()
-	if system.GetBodyEncoding() == v2.Encoding_GZIP { // of other clients
+	if system.GetBodyEncoding() == v2.Encoding_GZIP { // sent by other clients
 		if body, err := utils.AutoDecode(msg.GetBody()); err == nil {
 			msg.Body, system.BodyEncoding = body, v2.Encoding_IDENTITY
 		}

@@ -15,8 +15,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Messages writes on messages what a request carries, and reads it from them.
-// Create one with [New] for the process; its methods may be called concurrently.
+// Messages adds the context of a request to messages and reads it from them. Create one with [New]
+// for the process. Its methods may be called concurrently.
 type Messages struct{ stamper *stamp.Stamper }
 
 // Option configures [New].
@@ -28,9 +28,9 @@ type option func(stamp.Config) stamp.Config
 
 func (o option) apply(c stamp.Config) stamp.Config { return o(c) }
 
-// WithHistory says where the newest history of handovers is to be had. It is asked
-// for each message, concurrently, and must answer at once. Without it all messages
-// belong to base groups.
+// WithHistory sets the function that returns the newest migration history. It is called for each
+// message, possibly concurrently, and must return at once. Without this option, all messages belong
+// to base groups.
 func WithHistory(history func() *mq.History) Option {
 	return option(func(c stamp.Config) stamp.Config {
 		c.History = history
@@ -38,8 +38,8 @@ func WithHistory(history func() *mq.History) Option {
 	})
 }
 
-// WithPropagator sets the OpenTelemetry propagator that carries the trace; nil:
-// messages carry no trace. The default is the global one.
+// WithPropagator sets the OpenTelemetry propagator that carries the trace. With nil, messages carry
+// no trace. The default is the global propagator.
 func WithPropagator(p propagation.TextMapPropagator) Option {
 	return option(func(c stamp.Config) stamp.Config {
 		c.Propagator, c.Fields = p, nil
@@ -50,7 +50,7 @@ func WithPropagator(p propagation.TextMapPropagator) Option {
 	})
 }
 
-// New returns the messages of the process that tracer belongs to.
+// New returns the [Messages] of the process to which tracer belongs.
 func New(tracer *tracing.Tracer, opts ...Option) *Messages {
 	c := stamp.Config{Propagator: otel.GetTextMapPropagator()}
 	for _, o := range opts {
@@ -59,20 +59,20 @@ func New(tracer *tracing.Tracer, opts ...Option) *Messages {
 	return &Messages{stamp.New(tracer, c)}
 }
 
-// Stats are counts of messages in the life of a [Messages].
+// Stats counts messages since the creation of a [Messages].
 type Stats struct {
-	Roots     int64 // sent outside of a request, and began one
-	Untraced  int64 // sent without the trace for want of room in the properties
-	Unstamped int64 // sent without decisions and epoch for want of room
-	Corrected int64 // received with decisions that do not hold any more
+	Roots     int64 // sent outside of a request, so that they began one
+	Untraced  int64 // sent without the trace because the properties had no space
+	Unstamped int64 // sent without decisions and epoch because the properties had no space
+	Corrected int64 // received with decisions that no longer apply
 }
 
-// Stats returns the counts so far.
+// Stats returns the current counts.
 func (m *Messages) Stats() Stats { return Stats(m.stamper.Stats()) }
 
-// Stamp writes decisions, epoch and trace on a message that is about to be sent, and
-// returns the context of its request: ctx itself, unless the message begins one. It is
-// what the producer of [Messages.Producer] does, for code that sends by another way.
+// Stamp adds the decisions, the epoch and the trace to a message before it is sent. It returns the
+// context of the message's request: ctx itself, unless the message begins a request. The producer
+// of [Messages.Producer] calls it. Call it yourself if you send messages in another way.
 func (m *Messages) Stamp(ctx context.Context, msg *golang.Message) context.Context {
 	if msg == nil {
 		return ctx
@@ -82,13 +82,13 @@ func (m *Messages) Stamp(ctx context.Context, msg *golang.Message) context.Conte
 
 func (m *Messages) client() *sdk.Client { return m.stamper.Tracer().Client() }
 
-// producer is a producer that stamps.
+// producer is a producer that stamps messages.
 type producer struct {
 	golang.Producer
 	messages *Messages
 }
 
-// Producer returns p with [Messages.Stamp] before each send.
+// Producer returns p with a call of [Messages.Stamp] before each send.
 func (m *Messages) Producer(p golang.Producer) golang.Producer { return producer{p, m} }
 
 func (p producer) Send(ctx context.Context, msg *golang.Message) ([]*golang.SendReceipt, error) {
@@ -103,13 +103,13 @@ func (p producer) SendWithTransaction(ctx context.Context, msg *golang.Message, 
 	return p.Producer.SendWithTransaction(p.messages.Stamp(ctx, msg), msg, tx)
 }
 
-// What a proxy takes of a message's own properties, unless it is configured otherwise.
+// Default limits of proxies for the user properties of a message.
 const (
 	maxBytes      = 16 << 10
 	maxProperties = 128
 )
 
-// properties are a message's own.
+// properties adapts the user properties of a message to [stamp.Message].
 type properties map[string]string
 
 var _ stamp.Message = properties{}
@@ -117,8 +117,8 @@ var _ stamp.Message = properties{}
 // Get implements propagation.TextMapCarrier.
 func (p properties) Get(key string) string { return p[key] }
 
-// Set implements propagation.TextMapCarrier. Without a value, or with one that a proxy
-// refuses, there is no such property afterwards.
+// Set implements propagation.TextMapCarrier. It removes the property if the value is empty or if a
+// proxy would refuse it.
 func (p properties) Set(key, value string) {
 	if value == "" || strings.ContainsFunc(key+value, unicode.IsControl) {
 		delete(p, key)

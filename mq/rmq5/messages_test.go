@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// fake is a producer that records what it is to send.
+// fake is a producer that records the messages.
 type fake struct {
 	golang.Producer
 	sent []map[string]string
@@ -41,7 +41,7 @@ func message() *golang.Message {
 	return msg
 }
 
-// Every form of sending begins a request in the colour of the process, and stamps.
+// Every form of sending begins a request in the colour of the process and stamps the message.
 func TestForms(t *testing.T) {
 	start, err := mq.ParseHistory("")
 	do(t, err)
@@ -64,7 +64,7 @@ func TestForms(t *testing.T) {
 	}
 }
 
-// What a proxy would refuse is not written.
+// Properties that a proxy would refuse are omitted.
 func TestNoRoom(t *testing.T) {
 	messages := newMessages(t)
 	msg := message()
@@ -73,5 +73,5 @@ func TestNoRoom(t *testing.T) {
 	if got := msg.GetProperties(); len(got) != 2 || messages.Stats().Unstamped != 1 {
 		t.Errorf("%d properties, stats %+v", len(got), messages.Stats())
 	}
-	messages.Stamp(t.Context(), nil) // the client's to refuse
+	messages.Stamp(t.Context(), nil) // passed on, so that the client refuses it
 }

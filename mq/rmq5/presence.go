@@ -14,28 +14,27 @@ import (
 )
 
 const (
-	beatPeriod  = 10 * time.Second // as the client has it; a proxy forgets who is silent for two minutes
-	returnPause = time.Second      // before a proxy that was away is told again who is there
+	beatPeriod  = 10 * time.Second // as in the client; a proxy removes a client after two minutes without a heartbeat
+	returnPause = time.Second      // before the member registers again at a proxy that was unreachable
 )
 
-// presence keeps a proxy knowing a member: it lists the member in its group, and answers
-// no other.
+// presence keeps a member registered at a proxy. Only registered members are listed in their group
+// and get answers.
 type presence struct {
 	member *member
 	proxy  v2.MessagingServiceClient
-	policy atomic.Pointer[v2.RetryPolicy] // when a message that failed comes again
+	policy atomic.Pointer[v2.RetryPolicy] // delays before a failed message is delivered again
 	ended  chan struct{}
 }
 
-// talk is a stream on which proxy and member may tell each other something. It stays
-// open for as long as the member is there.
+// talk is a stream on which the proxy and the member exchange settings. It stays open while the
+// member exists.
 type talk struct {
 	v2.MessagingService_TelemetryClient
 	end context.CancelFunc
 }
 
-// appear makes the member known to a proxy. The proxy has it in its list when appear
-// returns.
+// appear registers the member at a proxy. When it returns, the proxy lists the member.
 func (m *member) appear(ctx context.Context, proxy v2.MessagingServiceClient) (*presence, error) {
 	p := &presence{member: m, proxy: proxy, ended: make(chan struct{})}
 	t, err := p.introduce(ctx)
@@ -46,7 +45,7 @@ func (m *member) appear(ctx context.Context, proxy v2.MessagingServiceClient) (*
 	return p, nil
 }
 
-// introduce tells the proxy what the member subscribes to, and waits for its answer.
+// introduce sends the subscriptions of the member to the proxy and waits for the answer.
 func (p *presence) introduce(ctx context.Context) (*talk, error) {
 	m := p.member
 	open, end := context.WithCancel(m.as(m.calls))
@@ -67,7 +66,7 @@ func (p *presence) introduce(ctx context.Context) (*talk, error) {
 	return &talk{stream, end}, nil
 }
 
-// hear takes what the proxy says next. Of all that it may say only settings matter.
+// hear reads the next command of the proxy. It ignores all commands except settings.
 func (p *presence) hear(stream v2.MessagingService_TelemetryClient) error {
 	said, err := stream.Recv()
 	if err != nil {
@@ -80,7 +79,7 @@ func (p *presence) hear(stream v2.MessagingService_TelemetryClient) error {
 	return nil
 }
 
-// settings are what a client says of itself.
+// settings returns the settings that a client sends to a proxy.
 func (m *member) settings() *v2.Settings {
 	var entries []*v2.SubscriptionEntry
 	for _, s := range m.driver.subscribed() {
@@ -94,8 +93,8 @@ func (m *member) settings() *v2.Settings {
 	}
 }
 
-// keep tells the proxy that the member is still there, and introduces it anew when the
-// proxy was away, until the membership ends.
+// keep sends heartbeats until the membership ends, and registers the member again after the proxy
+// was unreachable.
 func (p *presence) keep(t *talk) {
 	defer close(p.ended)
 	for calls := p.member.calls; ; {
@@ -106,11 +105,12 @@ func (p *presence) keep(t *talk) {
 		if calls.Err() != nil {
 			return
 		}
-		t, _ = p.introduce(calls) // what takes messages there logs that it cannot
+		t, _ = p.introduce(calls) // line logs the error when it cannot receive messages
 	}
 }
 
-// beat returns when the proxy does not know the member any more.
+// beat sends heartbeats. It returns when the proxy no longer knows the member, or when the
+// membership ends.
 func (p *presence) beat(t *talk) {
 	broken := make(chan struct{})
 	go func() {
@@ -141,8 +141,7 @@ func (p *presence) beat(t *talk) {
 	}
 }
 
-// leave tells the proxy that the member goes, when it has heard the last of it. The
-// proxy takes the member off its list.
+// leave unregisters the member after the last heartbeat. The proxy then removes it from its list.
 func (p *presence) leave() error {
 	<-p.ended
 	ctx, cancel := context.WithTimeout(p.member.as(context.Background()), callTimeout)

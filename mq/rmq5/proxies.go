@@ -23,11 +23,11 @@ import (
 	"google.golang.org/grpc/resolver/manual"
 )
 
-// callTimeout is how long a proxy may take to answer.
+// callTimeout is the timeout for an answer of a proxy.
 const callTimeout = 5 * time.Second
 
-// proxies are connections to proxies, made when they are needed. The methods may be
-// called concurrently.
+// proxies contains the connections to proxies. It opens them on demand. Its methods may be called
+// concurrently.
 type proxies struct {
 	config Config
 
@@ -36,7 +36,8 @@ type proxies struct {
 	conns  map[string]*grpc.ClientConn
 }
 
-// at returns what calls the proxy at the endpoints: whichever of their addresses answers.
+// at returns a client for the proxy with the given endpoints. It uses any of the addresses that
+// answers.
 func (p *proxies) at(endpoints *v2.Endpoints) (v2.MessagingServiceClient, error) {
 	addresses := addressesOf(endpoints)
 	name := strings.Join(addresses, ";")
@@ -91,7 +92,7 @@ func (p *proxies) close() {
 	p.conns = nil
 }
 
-// as returns a context for calls of the client with the id.
+// as returns a context for calls of the client with the ID.
 func (p *proxies) as(ctx context.Context, clientID string) context.Context {
 	now := time.Now().UTC().Format("20060102T150405Z")
 	pairs := []string{
@@ -110,10 +111,10 @@ func (p *proxies) as(ctx context.Context, clientID string) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, pairs...)
 }
 
-// answer is what all answers have.
+// answer is implemented by all answers.
 type answer interface{ GetStatus() *v2.Status }
 
-// checked returns an answer, with an error if it says no.
+// checked returns the answer, with an error if its status is not OK.
 func checked[A answer](a A, err error) (A, error) {
 	if err == nil {
 		err = refusal(a.GetStatus())
@@ -121,7 +122,7 @@ func checked[A answer](a A, err error) (A, error) {
 	return a, err
 }
 
-// refusal is the error of a status, a *[golang.ErrRpcStatus]; nil: it says yes.
+// refusal returns the error of a status, a *[golang.ErrRpcStatus], or nil if the status is OK.
 func refusal(s *v2.Status) error {
 	if s.GetCode() == v2.Code_OK {
 		return nil
@@ -129,7 +130,7 @@ func refusal(s *v2.Status) error {
 	return &golang.ErrRpcStatus{Code: int32(s.GetCode()), Message: s.GetMessage()}
 }
 
-// isRefusal reports whether a proxy answered with one of the codes.
+// isRefusal reports whether err is an answer of a proxy with one of the codes.
 func isRefusal(err error, codes ...v2.Code) bool {
 	refused, ok := errors.AsType[*golang.ErrRpcStatus](err)
 	if !ok {

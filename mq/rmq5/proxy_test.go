@@ -16,18 +16,19 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// proxy is a proxy with one broker in memory: each group gets every message, and
-// gives it to whichever of its members asks first.
+// proxy is an in-memory proxy with one broker. Each group gets every message, and the first member
+// that asks for a message receives it.
 type proxy struct {
 	v2.UnimplementedMessagingServiceServer
 	addr string
 
 	mu      sync.Mutex
 	groups  map[string]*group
-	more    chan struct{} // closed when there may be something for somebody
+	more    chan struct{} // closed when there may be new messages
 	expects []string      // filters of all requests
-	refuse  v2.Code       // of SQL filters; 0: none
-	mute    int           // so many confirmations are not answered
+	refuse  v2.Code       // code with which SQL filters are refused; 0: they are accepted
+	mute    int           // number of confirmations that are not answered
+	stalled chan struct{} // receives an element for each check of a group; nil: they are answered
 }
 
 type group struct {
@@ -38,7 +39,7 @@ type group struct {
 	last    int
 }
 
-// startProxy starts a proxy that has some groups.
+// startProxy starts a proxy that has the given groups.
 func startProxy(t *testing.T, groups ...string) *proxy {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -86,14 +87,14 @@ func (p *proxy) wake() {
 	p.more = make(chan struct{})
 }
 
-// members returns who is in a group.
+// members returns the members of a group.
 func (p *proxy) members(name string) []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.groups[name].members)
 }
 
-// open returns how many messages of a group are not over.
+// open returns the number of messages of a group that are not completed.
 func (p *proxy) open(name string) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -152,7 +153,7 @@ func (p *proxy) NotifyClientTermination(ctx context.Context, r *v2.NotifyClientT
 	return &v2.NotifyClientTerminationResponse{Status: yes}, nil
 }
 
-// back makes a message that was taken wait again.
+// back makes a delivered message available again.
 func (g *group) back(handle string) {
 	msg := g.taken[handle]
 	delete(g.taken, handle)
@@ -170,6 +171,13 @@ func (p *proxy) ReceiveMessage(r *v2.ReceiveMessageRequest, s v2.MessagingServic
 	expression := r.GetFilterExpression().GetExpression()
 	if p.groups[r.GetGroup().GetName()] == nil {
 		return refuse(v2.Code_CONSUMER_GROUP_NOT_FOUND)
+	}
+	if expression == "(" && p.stalled != nil {
+		p.mu.Unlock()
+		defer p.mu.Lock()
+		p.stalled <- struct{}{}
+		<-s.Context().Done()
+		return nil
 	}
 	if expression == "(" {
 		return refuse(v2.Code_ILLEGAL_FILTER_EXPRESSION)
@@ -232,7 +240,8 @@ func (p *proxy) AckMessage(ctx context.Context, r *v2.AckMessageRequest) (*v2.Ac
 	return answer, nil
 }
 
-// ChangeInvisibleDuration has a message come again at once, whenever it should.
+// ChangeInvisibleDuration makes a message available again at once, regardless of the requested
+// time.
 func (p *proxy) ChangeInvisibleDuration(_ context.Context, r *v2.ChangeInvisibleDurationRequest) (*v2.ChangeInvisibleDurationResponse, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

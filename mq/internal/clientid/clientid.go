@@ -1,5 +1,6 @@
-// Package clientid names the memberships of a process. Whoever asks a broker for the
-// members of a group gets client ids, and no more: these tell colour and lane.
+// Package clientid generates and parses the client IDs of a process's memberships in consumer
+// groups. Brokers return only client IDs for the members of a group, so the IDs contain colour and
+// lane.
 package clientid
 
 import (
@@ -12,8 +13,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Each membership has a client of its own in the process. The name of the instance,
-// which is unique, is part of the client id that brokers list:
+// Each membership is a separate client of the process. Its unique instance name is a part of the
+// client ID that brokers list:
 //
 //	10.0.0.7@bg1-blue-host7-4711-c0ffee00-3
 //	10.0.0.7@bg1-lane.f.1-host7-4712-c0ffee01-1    of lane f-1
@@ -23,19 +24,19 @@ const (
 	inLane  = "lane."
 )
 
-// Instances names the memberships of a process. Its methods may be called
-// concurrently.
+// Instances generates the instance names for the memberships of a process. Its methods may be
+// called concurrently.
 type Instances struct {
 	prefix string
 	last   atomic.Int64
 }
 
-// New returns the names of a process.
+// New returns the generator for a process.
 func New(id sdk.Identity) *Instances {
 	color, host, pid := noColor, id.Host, id.PID
 	switch {
 	case id.Lane != "":
-		color = inLane + strings.ReplaceAll(id.Lane, "-", ".") // names of lanes have no point
+		color = inLane + strings.ReplaceAll(id.Lane, "-", ".") // names of lanes contain no dots
 	case id.Color != sdk.Neutral:
 		color = id.Color.String()
 	}
@@ -50,10 +51,11 @@ func New(id sdk.Identity) *Instances {
 	return &Instances{prefix: fmt.Sprintf("%s%s-%s-%d-%x-", prefix, color, plain(host), pid, random)}
 }
 
-// Next returns a name that no membership has had.
+// Next returns a new, unique instance name.
 func (i *Instances) Next() string { return fmt.Sprintf("%s%d", i.prefix, i.last.Add(1)) }
 
-// plain returns a name of at most 40 letters, digits, points and underscores.
+// plain truncates a name to 40 bytes and replaces all characters except letters, digits and dots
+// with underscores.
 func plain(name string) string {
 	name = name[:min(len(name), 40)]
 	return strings.Map(func(r rune) rune {
@@ -65,8 +67,8 @@ func plain(name string) string {
 	}, name)
 }
 
-// Process returns colour and lane of the process that a client id belongs to; ok is false
-// if it is not of this SDK.
+// Process returns the colour and the lane of the process with the client ID. ok is false if the
+// client does not use this SDK.
 func Process(clientID string) (p sdk.Caller, ok bool) {
 	parts := strings.Split(instance(clientID), "-")
 	if len(parts) != 6 || parts[0]+"-" != prefix {
@@ -83,7 +85,8 @@ func Process(clientID string) (p sdk.Caller, ok bool) {
 	return sdk.Caller{Color: c}, err == nil && c != sdk.Neutral
 }
 
-// Processes sorts the members of a group into those of this SDK and strangers.
+// Processes returns the processes behind the client IDs, and the number of clients that do not use
+// this SDK.
 func Processes(clientIDs []string) (own []sdk.Caller, strangers int) {
 	for _, id := range clientIDs {
 		if p, ok := Process(id); ok {
@@ -95,10 +98,10 @@ func Processes(clientIDs []string) (own []sdk.Caller, strangers int) {
 	return own, strangers
 }
 
-// Is reports whether a client id is of the instance.
+// Is reports whether the client ID contains the instance name.
 func Is(clientID, name string) bool { return instance(clientID) == name }
 
-// instance returns what stands between the host and the unit, which need not be there.
+// instance returns the instance name: the part between the host and the unit, which is optional.
 func instance(clientID string) string {
 	_, rest, _ := strings.Cut(clientID, "@")
 	name, _, _ := strings.Cut(rest, "@")

@@ -1,5 +1,5 @@
-// Package selector writes the SQL92 expressions by which brokers leave out messages
-// that a group is certain not to own.
+// Package selector generates SQL92 expressions with which brokers filter out messages that a group
+// is certain not to own.
 package selector
 
 import (
@@ -10,12 +10,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// maxEpochs bounds an expression: of so many epochs of a channel, the newest, the
-// broker is told that base does not own their messages.
+// maxEpochs limits the length of an expression. For each channel, the expression excludes only
+// messages of this number of newest epochs.
 const maxEpochs = 100
 
-// Owned returns an expression that holds for each message of the topic that the
-// group owns, by this history or any that follows it; "" if that is any message.
+// Owned returns an expression that matches each message of the topic that the group owns, by this
+// history and all later ones. It returns "" if no messages can be excluded.
 func Owned(h *mq.History, base, group, topic string) string {
 	switch group {
 	case base:
@@ -31,13 +31,14 @@ func Owned(h *mq.History, base, group, topic string) string {
 	return ""
 }
 
-// inLane holds for messages in any lane: one that is opened later may be served by this.
+// inLane matches messages in any lane, because the group may also serve a lane that is opened
+// later.
 const inLane = tracing.Key + " STARTSWITH '@'"
 
-// notClaimed returns an expression that does not hold for what others than base
-// are certain to own. A message without a property gets through: brokers drop one
-// for which an expression is NULL, as "=", IN and NOT of them are there. CONTAINS
-// and STARTSWITH are false.
+// notClaimed returns an expression that excludes messages which the base group is certain not to
+// own. It accepts messages without the properties. This needs care: brokers drop a message if the
+// expression is NULL, and "=", IN and NOT are NULL for a missing property. CONTAINS and STARTSWITH
+// are false.
 func notClaimed(claims []mq.Claim) string {
 	var terms []string
 	for _, c := range claims {
@@ -62,20 +63,21 @@ func startsWith(channel, letter string) string {
 	return tracing.Key + " STARTSWITH " + literal(channel+":"+letter+":")
 }
 
-// isChannel reports whether messages can name the channel at all.
+// isChannel reports whether messages can contain the name of the channel.
 func isChannel(name string) bool {
 	_, _, ds, err := tracing.Parse(name+":b:1", nil)
 	return err == nil && len(ds) == 1 && ds[0].Channel == name
 }
 
-// And joins what a user selects by SQL92 with what the group owns.
+// And combines the user's SQL92 expression with the expression for the messages that the group
+// owns.
 func And(user, owned string) string {
-	return "(" + user + "\n) AND (" + owned + ")" // after a comment of the user's
+	return "(" + user + "\n) AND (" + owned + ")" // the line break ends a comment in the user's expression
 }
 
-// AndTags joins what a user selects by tags, as in "a || b", with what the group owns,
-// and returns the tags. Without any the user selects everything, or, in the clients'
-// way, nothing: ok is false then.
+// AndTags combines the user's tags, as in "a || b", with the expression for the messages that the
+// group owns, and returns the tags. "" and "*" select all messages. If the user's text contains no
+// tag otherwise, it selects nothing in the clients' interpretation, and ok is false.
 func AndTags(user, owned string) (expression string, tags []string, ok bool) {
 	if user == "" || user == "*" {
 		return owned, nil, true

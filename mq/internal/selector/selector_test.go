@@ -9,7 +9,7 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
-	"github.com/bluegreen-go/bluegreen/internal/sql92"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/sql92"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -19,7 +19,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var stockOrders = mq.Subscription{Group: "stock", Topic: "orders"}
 
-// drawHistories draws histories of which each goes on from the one before.
+// drawHistories generates histories in which each one continues the previous one.
 func drawHistories(t *rapid.T) []*mq.History {
 	h, err := mq.ParseHistory("")
 	if err != nil {
@@ -51,13 +51,13 @@ func drawHistories(t *rapid.T) []*mq.History {
 	return all
 }
 
-// inLanes says that f-1 has a group, which gets the messages of f-2 as well.
+// inLanes assigns the messages of f-1 and f-2 to the group of f-1.
 var inLanes = []mq.Entry{
 	{Service: "stock", Subscription: stockOrders, Lane: "f-1", By: []string{"f-1"}},
 	{Service: "stock", Subscription: stockOrders, Lane: "f-2", By: []string{"f-1"}},
 }
 
-// drawText draws a text as it should be, or one that was cut or forged.
+// drawText generates a valid, truncated or forged text.
 func drawText(t *rapid.T) string {
 	part := rapid.SampledFrom([]string{"#7", "~", "a", "b", "ba", "a.b", "it's", ":b:", ":g:", ":b", "1", ":", "#", " ", "ü", "\x00", "\xff", "'", ":r:", "a:b:1", "~a:g:17", "@f-1#"})
 	text := strings.Join(rapid.SliceOfN(part, 0, 8).Draw(t, "text"), "")
@@ -76,9 +76,9 @@ func drawText(t *rapid.T) string {
 	return text
 }
 
-// Whatever a message is, a group's expression holds if the group owns it: by the
-// history of its join, which may be any before that of the judge, and it goes on to
-// hold when the history grows.
+// If a group owns a message, the group's expression matches the message. This holds for every
+// message and for every history at the time of the join, and it remains true when the history
+// grows.
 func TestExpressionHoldsForOwned(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all := drawHistories(t)
@@ -99,7 +99,7 @@ func TestExpressionHoldsForOwned(t *testing.T) {
 		}
 		stamp, _ := mq.ReadStamp(epoch, text)
 		owner := mq.Owner(judge, stockOrders, stamp)
-		if owner.Ahead { // held until the history is there, or that of a forged epoch
+		if owner.Ahead { // the member holds the message until it has the history, or until the epoch proves to be forged
 			owner = mq.Owner(all[len(all)-1], stockOrders, stamp)
 		}
 		for _, c := range []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green} {
@@ -125,8 +125,8 @@ func compile(t interface{ Fatal(...any) }, expression string) *sql92.Expression 
 	return e
 }
 
-// On well-formed messages it leaves out everything that is not owned, of the epochs
-// before the join.
+// For valid messages of epochs before the join, the expression matches only messages that the group
+// owns.
 func TestExpressionIsTight(t *testing.T) {
 	h, err := mq.ParseHistory("")
 	if err != nil {
@@ -162,7 +162,7 @@ func TestExpressionIsTight(t *testing.T) {
 				}
 				got := compile(t, Owned(h, "stock", mq.GroupOf("stock", c), "orders")).Matches(properties)
 				want := mq.Owner(h, stockOrders, stamp).Color == c
-				if c != sdk.Neutral { // by the colour alone, of any channel and epoch
+				if c != sdk.Neutral { // only the colour counts, in any channel and epoch
 					want = strings.Contains(text, ":"+c.String()[:1]+":")
 				}
 				if got != want {
@@ -173,7 +173,7 @@ func TestExpressionIsTight(t *testing.T) {
 	}
 }
 
-// However long the history, an expression has an end.
+// The length of an expression is limited, regardless of the length of the history.
 func TestExpressionIsBounded(t *testing.T) {
 	claims := []mq.Claim{{Channel: strings.Repeat("a", 64)}}
 	for e := range 10_000 {

@@ -1,5 +1,5 @@
-// Package stamp writes on messages what a request carries, and reads it from them,
-// whatever client sends and receives them.
+// Package stamp adds the context of a request to messages and reads it from them. It is independent
+// of the client that sends and receives the messages.
 package stamp
 
 import (
@@ -16,62 +16,60 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Message is a message of a client, as far as its properties go. Set removes a
-// property when the value is empty or cannot be one.
+// Message gives access to the properties of a client's message. Set removes the property if the
+// value is empty or not allowed.
 type Message interface {
 	propagation.TextMapCarrier
-	// Excess returns by how many bytes, or properties, there are more than the
-	// brokers take; 0: none.
+	// Excess returns the number of bytes, or of properties, above the limit of the brokers, or 0.
 	Excess() int
 }
 
-// Config says what a [Stamper] writes.
+// Config configures a [Stamper].
 type Config struct {
-	// History returns the newest history of handovers; nil, or a nil result: that
-	// before the first one.
+	// History returns the newest migration history. If the function or its result is nil, the empty
+	// history applies.
 	History func() *mq.History
-	// Propagator carries the trace; nil: none does.
+	// Propagator carries the trace. With nil, messages carry no trace.
 	Propagator propagation.TextMapPropagator
-	// Fields are those of Propagator; nil: it is asked each time, as the global one
-	// is another after it was set.
+	// Fields contains the fields of Propagator. With nil, the propagator is asked each time,
+	// because the fields of the global propagator can change.
 	Fields []string
 }
 
-// Stats are counts of messages.
+// Stats counts messages.
 type Stats struct {
-	Roots     int64 // sent outside of a request, and began one
-	Untraced  int64 // sent without the trace for want of room in the properties
-	Unstamped int64 // sent without decisions and epoch for want of room
-	Corrected int64 // received with decisions that do not hold any more
+	Roots     int64 // sent outside of a request, so that they began one
+	Untraced  int64 // sent without the trace because the properties had no space
+	Unstamped int64 // sent without decisions and epoch because the properties had no space
+	Corrected int64 // received with decisions that no longer apply
 }
 
-// Stamper writes on the messages of a process. Its methods may be called
-// concurrently.
+// Stamper stamps the messages of a process. Its methods may be called concurrently.
 type Stamper struct {
 	tracer *tracing.Tracer
 	config Config
-	epoch  atomic.Pointer[epoch] // of the newest history seen
+	epoch  atomic.Pointer[epoch] // of the newest history
 
 	roots, untraced, unstamped, corrected atomic.Int64
-	logOnce                               sync.Once // for the first message without room
+	logOnce                               sync.Once // for the first message without space
 }
 
-// noHistory is that before the first handover.
+// noHistory is the history before the first migration.
 var noHistory = &mq.History{}
 
-// epoch is a history with its property, which is the same for all messages.
+// epoch is a history with its value of [mq.KeyEpoch], which is the same for all messages.
 type epoch struct {
 	history  *mq.History
 	property string
 }
 
-// New returns the stamper of the process that tracer belongs to.
+// New returns the stamper of the process to which tracer belongs.
 func New(tracer *tracing.Tracer, c Config) *Stamper { return &Stamper{tracer: tracer, config: c} }
 
-// Tracer returns what it was made with.
+// Tracer returns the tracer that was passed to New.
 func (s *Stamper) Tracer() *tracing.Tracer { return s.tracer }
 
-// Stats returns the counts so far.
+// Stats returns the current counts.
 func (s *Stamper) Stats() Stats {
 	return Stats{
 		Roots: s.roots.Load(), Untraced: s.untraced.Load(),
@@ -79,9 +77,9 @@ func (s *Stamper) Stats() Stats {
 	}
 }
 
-// Stamp writes the decisions, the epoch and the trace on a message that is about to
-// be sent to a topic, and returns the context of its request: ctx itself, unless the message
-// begins one: by the attributes that are returned then, which may be nil.
+// Stamp adds the decisions, the epoch and the trace to a message before it is sent to a topic. It
+// returns the context of the message's request: ctx itself, unless the message begins a request. In
+// that case attributes, which may be nil, returns the attributes by which the request is decided.
 func (s *Stamper) Stamp(ctx context.Context, topic string, msg Message, attributes func() sdk.Attributes) context.Context {
 	ctx, trail := s.request(ctx, attributes)
 	fields := s.fields()
@@ -99,8 +97,8 @@ func (s *Stamper) Stamp(ctx context.Context, topic string, msg Message, attribut
 	return ctx
 }
 
-// request returns the request that a message belongs to: that of ctx, with the
-// channels decided that became active since it began, else a new one. The trail
+// request returns the request to which a message belongs. This is the request of ctx, with added
+// decisions for channels that have become active since it began, or else a new request. The trail
 // is nil while no channel is active.
 func (s *Stamper) request(ctx context.Context, attributes func() sdk.Attributes) (context.Context, *tracing.Trail) {
 	if trail := tracing.FromContext(ctx); trail != nil {
@@ -119,8 +117,8 @@ func (s *Stamper) request(ctx context.Context, attributes func() sdk.Attributes)
 	return ctx, trail
 }
 
-// complete pins what the trail does not say of the active channels: a message
-// without a decision would belong to a base group.
+// complete adds the missing decisions for active channels to the trail. A message without a
+// decision would belong to a base group.
 func (s *Stamper) complete(trail *tracing.Trail) {
 	rules := s.tracer.Client().Rules()
 	if !rules.AnyActive() {
@@ -140,7 +138,7 @@ func (s *Stamper) self() sdk.Caller {
 	return s.tracer.Client().Identity().Caller()
 }
 
-// History returns the newest history of handovers.
+// History returns the newest migration history.
 func (s *Stamper) History() *mq.History {
 	if s.config.History != nil {
 		if h := s.config.History(); h != nil {
@@ -161,10 +159,10 @@ func (s *Stamper) property() string {
 	return e.property
 }
 
-// Receive begins, or goes on with, the request of a received message, before it is
-// handled: the returned context holds the trace and the trail. Decisions are as in
-// [mq.Decisions], that is, corrected to what serves now. The caller opens the trail,
-// and closes it if it was the one that opened it, as that of [tracing.Tracer.Receive].
+// Receive continues the request of a received message, or begins one. Call it before the message is
+// handled. The returned context contains the trace and the trail. The decisions are those of
+// [mq.Decisions], so they are corrected by the current rules. The caller opens the trail, and
+// closes it if its call was the one that opened it, as for [tracing.Tracer.Receive].
 func (s *Stamper) Receive(ctx context.Context, msg propagation.TextMapCarrier) (context.Context, *tracing.Trail) {
 	if s.config.Propagator != nil {
 		ctx = s.config.Propagator.Extract(ctx, msg)
@@ -195,15 +193,14 @@ func remove(msg Message, keys []string) {
 	}
 }
 
-// fit leaves out what would take the properties over their limit: first the trace,
-// which has the given fields, then decisions and epoch, of which the one is nothing
-// without the other.
+// fit removes properties that exceed the limit: first the trace, which has the given fields, then
+// both the decisions and the epoch, because each of them is useless without the other.
 func (s *Stamper) fit(ctx context.Context, topic string, msg Message, fields []string) {
 	text := msg.Get(tracing.Key)
 	traced := slices.ContainsFunc(fields, func(f string) bool { return f != tracing.Key && msg.Get(f) != "" })
 	if traced && msg.Excess() > 0 {
 		remove(msg, fields)
-		msg.Set(tracing.Key, text) // the propagator may have it among its fields
+		msg.Set(tracing.Key, text) // it may be one of the propagator's fields
 		s.untraced.Add(1)
 	}
 	if text == "" {
@@ -217,7 +214,7 @@ func (s *Stamper) fit(ctx context.Context, topic string, msg Message, fields []s
 	}
 }
 
-// warn tells of the first message whose own properties leave no room.
+// warn logs the first message that has no space for its decisions.
 func (s *Stamper) warn(ctx context.Context, topic string, excess int) {
 	s.logOnce.Do(func() {
 		s.tracer.Client().Logger().LogAttrs(ctx, slog.LevelWarn, "bluegreen: a message has no room for its decisions; further ones are only counted",

@@ -8,35 +8,36 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// Config is what a [Loop] is made of. All fields are needed but Times, Skip, Timeout,
-// Interval and From.
+// Config configures a [Loop]. All fields are required except From, Interval, Timeout, Skip and
+// Times.
 type Config struct {
 	Group, ClientID string
-	// Subscriptions are by topic; the topic of the group's retries is one of them.
+	// Subscriptions contains one entry for each topic, including the topic of the group's retries.
 	Subscriptions []Subscription
-	// Brokers are those to begin with.
+	// Brokers contains the brokers to connect to at first.
 	Brokers     []remoting.Broker
 	Credentials remoting.Credentials
-	// Route says where a topic is; the error wraps [remoting.ErrNoTopic] if nowhere.
+	// Route returns the route of a topic. The error wraps [remoting.ErrNoTopic] if the topic does
+	// not exist.
 	Route func(ctx context.Context, topic string) (*remoting.Route, error)
-	// Allocate shares out the queues of a topic, which are in order, as are the members.
+	// Allocate returns the queues of a topic that this member must read. Both arguments are sorted.
 	Allocate func(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue
-	// From is where to begin in a queue that the group has committed nothing of.
+	// From is the start position in queues for which the group has not committed an offset.
 	From From
 
-	Batch    int           // messages of a queue in work at a time
-	Handlers int           // for each topic
-	Interval time.Duration // between two pulls of a queue
-	Timeout  time.Duration // after which a message in the handler is sent back; 0: never
-	MaxTries int           // after which a message that is sent back goes to the dead letters
+	Batch    int           // maximum number of messages of a queue in work
+	Handlers int           // maximum number of running handlers for each topic
+	Interval time.Duration // pause between two pulls of a queue
+	Timeout  time.Duration // after this time, a message in the handler is sent back; 0: never
+	MaxTries int           // after this number of attempts, a failed message becomes a dead letter
 
-	// Own says whether a message is for Handle; otherwise it is skipped. It may block
-	// until ctx ends, and then returns an error.
+	// Own reports whether the group owns a message. Messages that it does not own are skipped. Own
+	// may block until ctx ends, and then returns an error.
 	Own func(context.Context, *primitive.MessageExt) (bool, error)
-	// Skip says whether an owned message is left out all the same.
+	// Skip reports whether to skip a message although the group owns it.
 	Skip func(*primitive.MessageExt) bool
 	// Handle handles a message. It is called concurrently.
 	Handle func(*primitive.MessageExt) Result
@@ -45,42 +46,42 @@ type Config struct {
 	Times Times
 }
 
-// Result is how the handling of a message ended.
+// Result is the result of a call of the handler.
 type Result struct {
 	Failed bool
-	// Level is the delay before the next try; 0: by the number of tries.
+	// Level is the delay level of the next attempt; 0: derived from the number of attempts.
 	Level int
 }
 
-// From is where to begin in a queue.
+// From is a start position in a queue.
 type From struct {
 	Where Where
 	At    time.Time
 }
 
-// Where names a place in a queue, by the words of the protocol.
+// Where is the kind of a start position, as named in the protocol.
 type Where string
 
-// The places.
+// The kinds of start positions.
 const (
 	FromLast      Where = "CONSUME_FROM_LAST_OFFSET"
 	FromFirst     Where = "CONSUME_FROM_FIRST_OFFSET"
 	FromTimestamp Where = "CONSUME_FROM_TIMESTAMP"
 )
 
-// Times of a loop; 0 is a default.
+// Times contains the intervals and timeouts of a loop. A zero value selects the default.
 type Times struct {
-	Beat   time.Duration // between two heartbeats
-	Renew  time.Duration // between two renewals of the locks
-	Fence  time.Duration // after the last renewal, no message is begun
-	Route  time.Duration // between two looks at the routes and the members
-	Wait   time.Duration // of a pull at the broker
-	Grace  time.Duration // for a member that is not listed any more to come back
-	Settle time.Duration // after a broker came back, for all who hold queues to say so
-	Again  time.Duration // before a message that cannot be sent back is handled again
+	Beat   time.Duration // interval between two heartbeats
+	Renew  time.Duration // interval between two renewals of the locks
+	Fence  time.Duration // time after the last renewal from which on no message is begun
+	Route  time.Duration // interval between two reads of the routes and the members
+	Wait   time.Duration // time for which the broker holds a pull without messages
+	Grace  time.Duration // time that a member may be missing from the broker's list before its locks are removed
+	Settle time.Duration // time after the return of a broker in which members confirm the queues that they hold
+	Again  time.Duration // pause before a message is handled again that could not be sent back
 }
 
-// lockLife is how long a broker keeps a lock that is not renewed.
+// lockLife is the time after which a broker drops a lock that was not renewed.
 const lockLife = time.Minute
 
 func (t Times) orDefault() Times {
@@ -98,14 +99,14 @@ func (t Times) orDefault() Times {
 	return t
 }
 
-// Subscription is what the group wants of a topic.
+// Subscription is the group's subscription to a topic.
 type Subscription struct {
 	wire remoting.Subscription
-	tags map[string]struct{} // nil: all, or the broker alone knows
+	tags map[string]struct{} // nil: all tags, or an expression that only the broker evaluates
 }
 
-// Subscribe reads a selector: tags, as in "a || b", "" and "*" being all; or, if the
-// kind is neither "" nor "TAG", an expression for the broker.
+// Subscribe parses a selector. If kind is "" or "TAG", expression contains tags, as in "a || b"; ""
+// and "*" select all messages. Otherwise the broker evaluates the expression.
 func Subscribe(topic, kind, expression string) Subscription {
 	s := Subscription{wire: remoting.Subscription{
 		Topic: topic, Kind: kind, Text: expression, Version: time.Now().UnixNano(), Tags: []string{}, Codes: []int32{},
@@ -128,7 +129,7 @@ func Subscribe(topic, kind, expression string) Subscription {
 	return s
 }
 
-// hash is that by which brokers select tags.
+// hash returns the hash by which brokers select tags.
 func hash(tag string) (h int32) {
 	for _, b := range []byte(tag) {
 		h = 31*h + int32(int8(b))
@@ -136,7 +137,8 @@ func hash(tag string) (h int32) {
 	return h
 }
 
-// matches reports whether a message has one of the tags: brokers compare hashes.
+// matches reports whether a message has one of the tags. This check is necessary because brokers
+// compare only hashes.
 func (s *Subscription) matches(m *primitive.MessageExt) bool {
 	if s.tags == nil {
 		return true

@@ -1,15 +1,15 @@
-// Package pullloop is a member of a RocketMQ consumer group that pulls by itself,
-// each queue only while it holds the broker's lock of that queue.
+// Package pullloop implements a member of a RocketMQ consumer group that pulls messages itself. It
+// pulls a queue only while it holds the broker's lock for the queue.
 //
-// Brokers lock queues for ordered consumers of the Java client: a lock has the name
-// of a group, a queue and a client, and lives for a minute unless it is renewed. Who
-// pulls, handles and commits only under the lock, and gives it up after its last
-// commit, hands a queue over so that no message is handled twice. The client's
-// push consumer does not ask for locks unless it is orderly.
+// Brokers provide these locks for ordered consumers of the Java client. A lock belongs to a group,
+// a queue and a client, and expires after a minute unless it is renewed. A member that pulls,
+// handles and commits only under the lock, and unlocks the queue after its last commit, passes the
+// queue on without repeating messages. The push consumer of rocketmq-client-go uses the locks only
+// for ordered consumption.
 //
-// A [Loop] has one goroutine that decides which queues it should have (steer), one
-// that keeps the membership and the locks alive, and one for each queue (line). The
-// decisions that exactness rests on are in two types without goroutines, clocks and
-// connections: lease, which is whether a message may be begun now, and progress,
-// which is up to where a queue may be committed.
+// A [Loop] has one goroutine that decides which queues the member reads (steer), one that maintains
+// the membership and the locks (keep), and one for each queue (line). Two types without goroutines,
+// clocks and connections make the decisions that prevent repeated messages: lease decides whether a
+// message may be begun now, and progress determines the offset up to which a queue may be
+// committed.
 package pullloop

@@ -1,7 +1,7 @@
 package pullloop
 
-// Kill ends a loop as a killed process ends: its connections break, and nothing is
-// committed, unlocked or unregistered.
+// Kill ends a loop like a killed process: its connections close, and it does not commit, unlock or
+// unregister.
 func (l *Loop) Kill() {
 	l.cluster.Close()
 	l.hurry()

@@ -6,23 +6,27 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 )
 
-// Members come and go under load: everything is handled, once.
+// Members join and leave under load. Each message is handled exactly once.
 func TestJoinsAndLeaves(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 4))
 	b := newBook()
 	often := func(who string) pullloop.Config {
 		c := config(t, s, b.handler(who))
-		c.Times.Renew = 200 * time.Microsecond // a renewal is nearly always under way
+		c.Times.Renew = 200 * time.Microsecond // so that a renewal is nearly always in progress
 		return c
 	}
 	stays := start(t, often("stays"))
@@ -32,7 +36,7 @@ func TestJoinsAndLeaves(t *testing.T) {
 		who := fmt.Sprint("guest", i)
 		c := often(who)
 		l := start(t, c)
-		eventually(t, "messages for the newcomer", func() bool { return b.by(who) >= 5 })
+		eventually.True(t, "messages for the newcomer", func() bool { return b.by(who) >= 5 })
 		leave(t, l)
 		for q, id := range s.Locks(group) {
 			if id == c.ClientID {
@@ -41,7 +45,7 @@ func TestJoinsAndLeaves(t *testing.T) {
 		}
 	}
 	stop()
-	eventually(t, "all handled", func() bool { return b.different() == p.sent })
+	eventually.True(t, "all handled", func() bool { return b.different() == p.sent })
 	leave(t, stays)
 	if n := b.repeated(); n > 0 {
 		t.Errorf("%d handled again", n)
@@ -57,19 +61,27 @@ func TestJoinsAndLeaves(t *testing.T) {
 	}
 }
 
-// Who was killed in the middle of its work is unlocked by the others, which handle
-// what it did not confirm.
+// The remaining members unlock the queues of a killed member and handle the messages that it did
+// not confirm.
 func TestKilled(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 4))
 	b := newBook()
 	start(t, config(t, s, b.handler("stays")))
-	victim := start(t, config(t, s, b.handler("victim")))
+	of := config(t, s, b.handler("victim"))
+	victim := start(t, of)
 	p := newProducer(t, s)
 	stop := p.flow(4)
-	eventually(t, "messages for the victim", func() bool { return b.by("victim") >= 20 })
+	eventually.True(t, "messages for the victim", func() bool { return b.by("victim") >= 20 })
+	var unlocked atomic.Bool
+	s.Control(rocketmq.UnlockQueues, func(r rocketmq.Request) rocketmq.Verdict {
+		if strings.Contains(string(r.Body), of.ClientID) {
+			unlocked.Store(true)
+		}
+		return rocketmq.Verdict{}
+	})
 	victim.Kill()
-	killed := time.Now()
-	eventually(t, "the locks at who stays", func() bool {
+	eventually.True(t, "the locks at who stays", func() bool {
 		locks := s.Locks(group)
 		for _, q := range []int{0, 1, 2, 3} {
 			if id := locks[rocketmq.Queue{Topic: topic, ID: q}]; id == "" || id != locks[rocketmq.Queue{Topic: topic}] {
@@ -78,17 +90,17 @@ func TestKilled(t *testing.T) {
 		}
 		return true
 	})
-	took := time.Since(killed)
-	stop()
-	eventually(t, "all handled", func() bool { return b.different() == p.sent })
-	t.Logf("taken over %v after the kill; %d handled again", took.Round(time.Millisecond), b.repeated())
-	if took > 30*time.Second {
-		t.Errorf("the queues of a killed member were taken over after %v: only when the locks had expired", took)
+	if !unlocked.Load() {
+		t.Error("the queues of a killed member were taken over only when the locks had expired")
 	}
+	stop()
+	eventually.True(t, "all handled", func() bool { return b.different() == p.sent })
+	t.Logf("%d handled again", b.repeated())
 }
 
-// A broker that restarts has forgotten locks and members. Who held a queue keeps it.
+// A restarted broker has lost its locks and members. Each member keeps the queues that it held.
 func TestBrokerRestarts(t *testing.T) {
+	t.Parallel()
 	disturbed(t, 3, func(s *rocketmq.Server) {
 		if err := s.Restart(50 * time.Millisecond); err != nil {
 			t.Fatal(err)
@@ -96,8 +108,9 @@ func TestBrokerRestarts(t *testing.T) {
 	})
 }
 
-// disturbed lets two members handle what flows, disturbs the broker a number of
-// times, goes on each time once more is handled, and expects that all is handled once.
+// disturbed runs two members under load and disturbs the broker several times. After each
+// disturbance it waits until another message is handled. In the end, each message must have been
+// handled exactly once.
 func disturbed(t *testing.T, times int, disturb func(*rocketmq.Server)) {
 	t.Helper()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 4))
@@ -107,21 +120,22 @@ func disturbed(t *testing.T, times int, disturb func(*rocketmq.Server)) {
 	}
 	p := newProducer(t, s)
 	stop := p.flow(4)
-	eventually(t, "messages for both", func() bool { return b.by("first") > 10 && b.by("second") > 10 })
+	eventually.True(t, "messages for both", func() bool { return b.by("first") > 10 && b.by("second") > 10 })
 	for range times {
 		disturb(s)
 		n := b.different()
-		eventually(t, "messages after it", func() bool { return b.different() > n+50 })
+		eventually.True(t, "messages after it", func() bool { return b.different() > n+50 })
 	}
 	stop()
-	eventually(t, "all handled", func() bool { return b.different() == p.sent })
+	eventually.True(t, "all handled", func() bool { return b.different() == p.sent })
 	if n := b.repeated(); n > 0 {
 		t.Errorf("%d handled again", n)
 	}
 }
 
-// A member that is not listed for a moment keeps what it holds.
+// A member that is missing from the broker's list for a short time keeps its queues.
 func TestMemberComesBack(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 2))
 	b := newBook()
 	entered, proceed := make(chan struct{}, 1), make(chan struct{})
@@ -135,8 +149,8 @@ func TestMemberComesBack(t *testing.T) {
 	second := config(t, s, b.handler("second"))
 	second.Times.Grace = time.Minute
 	start(t, second)
-	held := rocketmq.Queue{Topic: topic} // the first member's by then
-	eventually(t, "a queue for each", func() bool {
+	held := rocketmq.Queue{Topic: topic} // the first member holds it by then
+	eventually.True(t, "a queue for each", func() bool {
 		locks := s.Locks(group)
 		return locks[held] == first.ClientID && locks[rocketmq.Queue{Topic: topic, ID: 1}] == second.ClientID
 	})
@@ -148,32 +162,34 @@ func TestMemberComesBack(t *testing.T) {
 	asked := make(chan struct{})
 	var once sync.Once
 	s.Cut(func(c rocketmq.Conn) bool { return c.ClientID == first.ClientID })
-	eventually(t, "the first is not listed", func() bool { return len(s.Members(group)) == 1 })
+	eventually.True(t, "the first is not listed", func() bool { return len(s.Members(group)) == 1 })
 	s.Control(rocketmq.LockQueues, func(r rocketmq.Request) rocketmq.Verdict {
-		if strings.Contains(string(r.Body), second.ClientID) { // it would like to have them
+		if strings.Contains(string(r.Body), second.ClientID) { // the second member tries to take the queues
 			once.Do(func() { close(asked) })
 		}
 		return rocketmq.Verdict{}
 	})
 	<-asked
 	s.Control(rocketmq.Heartbeat, nil)
-	eventually(t, "both are listed", func() bool { return len(s.Members(group)) == 2 })
+	eventually.True(t, "both are listed", func() bool { return len(s.Members(group)) == 2 })
 	if got := s.Locks(group)[held]; got != first.ClientID {
 		t.Errorf("the queue is locked by %q", got)
 	}
 	close(proceed)
-	eventually(t, "handled", func() bool { return b.different() == 1 })
+	eventually.True(t, "handled", func() bool { return b.different() == 1 })
 	if n := b.by("second"); n > 0 {
 		t.Errorf("%d handled by the second as well", n)
 	}
 }
 
-// A connection that breaks is not a member that is gone.
+// After a lost connection, the member still holds its queues.
 func TestConnectionBreaks(t *testing.T) {
+	t.Parallel()
 	disturbed(t, 5, func(s *rocketmq.Server) { s.Cut(func(c rocketmq.Conn) bool { return c.ClientID != "" }) })
 }
 
 func TestQueuesAdded(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 2))
 	b := newBook()
 	for _, who := range []string{"first", "second"} {
@@ -185,14 +201,15 @@ func TestQueuesAdded(t *testing.T) {
 	p.sendN(50, 2)
 	s.CreateTopic(topic, 6)
 	p.sendN(200, 6)
-	eventually(t, "all handled", func() bool { return b.different() == p.sent })
+	eventually.True(t, "all handled", func() bool { return b.different() == p.sent })
 	if n := b.repeated(); n > 0 {
 		t.Errorf("%d handled again", n)
 	}
 }
 
-// A topic on two brokers, one of which goes and comes back.
+// A topic is on two brokers, and one of them stops and returns.
 func TestTwoBrokers(t *testing.T) {
+	t.Parallel()
 	a, z := rocketmq.RunT(t, rocketmq.WithTopic(topic, 2)), rocketmq.RunT(t, rocketmq.WithTopic(topic, 2))
 	brokers := []remoting.Broker{{Name: "a", Addr: a.BrokerAddr()}, {Name: "z", Addr: z.BrokerAddr()}}
 	route := func(_ context.Context, name string) (*remoting.Route, error) {
@@ -217,37 +234,38 @@ func TestTwoBrokers(t *testing.T) {
 		for range n {
 			pa.sendN(1, 2)
 			body := fmt.Sprint("z", pz.sent)
-			eventually(t, "sent", func() bool { return pz.send(topic, pz.sent%2, body, "") == nil })
+			eventually.True(t, "sent", func() bool { return pz.send(topic, pz.sent%2, body, "") == nil })
 			pz.sent++
 		}
 	}
 	both(50)
-	eventually(t, "all handled", func() bool { return b.different() == pa.sent+pz.sent })
+	eventually.True(t, "all handled", func() bool { return b.different() == pa.sent+pz.sent })
 	z.Refuse(true)
 	pa.sendN(20, 2)
-	eventually(t, "those of the other broker", func() bool { return b.different() == pa.sent+pz.sent })
+	eventually.True(t, "those of the other broker", func() bool { return b.different() == pa.sent+pz.sent })
 	z.Refuse(false)
 	both(50)
-	eventually(t, "all handled", func() bool { return b.different() == pa.sent+pz.sent })
+	eventually.True(t, "all handled", func() bool { return b.different() == pa.sent+pz.sent })
 	if n := b.repeated(); n > 0 {
 		t.Errorf("%d handled again", n)
 	}
 }
 
-// A broker that was killed has forgotten the last commits. Who holds a queue makes
-// them again, before another reads them; also the one whose answer came just before
-// the connection broke.
+// A killed broker has lost the last commits. The member that holds a queue repeats them before
+// another member reads the queue. This includes a commit whose answer arrived just before the
+// connection closed.
 func TestCommitsAgain(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	b := newBook()
 	c := config(t, s, b.handler(""))
 	c.Times.Wait = 200 * time.Millisecond
 	start(t, c)
 	p := newProducer(t, s)
-	for round := range 20 {
+	for round := range soak.Pick(5, 100) {
 		p.sendN(1, 1)
 		sent := int64(round + 1)
-		eventually(t, "committed", func() bool { return sum(s.Offsets(group), topic) == sent })
+		eventually.True(t, "committed", func() bool { return sum(s.Offsets(group), topic) == sent })
 		commits := make(chan string, 100)
 		s.Control(rocketmq.CommitOffset, func(r rocketmq.Request) rocketmq.Verdict {
 			if r.Fields["topic"] == topic {
@@ -256,21 +274,17 @@ func TestCommitsAgain(t *testing.T) {
 			return rocketmq.Verdict{}
 		})
 		s.Cut(func(rocketmq.Conn) bool { return true })
-		select {
-		case got := <-commits:
-			if got != strconv.FormatInt(sent, 10) {
-				t.Errorf("committed %s, want %d", got, sent)
-			}
-		case <-time.After(30 * time.Second):
-			t.Fatalf("not within 30 s: a commit after cut %d", round+1)
+		if got := eventually.Received(t, "a commit after the cut", commits); got != strconv.FormatInt(sent, 10) {
+			t.Errorf("committed %s, want %d", got, sent)
 		}
 		s.Control(rocketmq.CommitOffset, nil)
 	}
 }
 
-// While the lock is not renewed nothing new is begun, and when another has it, what
-// was handled is not confirmed by who lost it.
+// While the lock is not renewed, no new message is begun. If another member has the lock, the
+// previous member does not confirm the messages that it handled.
 func TestLockNotRenewed(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	b := newBook()
 	c := config(t, s, b.handler("first"))
@@ -278,26 +292,27 @@ func TestLockNotRenewed(t *testing.T) {
 	first := start(t, c)
 	p := newProducer(t, s)
 	p.sendN(5, 1)
-	eventually(t, "handled", func() bool { return b.different() == 5 })
+	eventually.True(t, "handled", func() bool { return b.different() == 5 })
 	s.RefuseRequests(rocketmq.LockQueues, -1, rocketmq.SystemBusy)
-	wait(5 * c.Times.Fence) // or longer: the fence is passed
+	wait(5 * c.Times.Fence) // at least until the fence has passed
 	begun := b.different()
 	p.sendN(5, 1)
-	wait(200 * time.Millisecond) // it can only be too short to see a mistake
+	wait(200 * time.Millisecond) // a shorter wait could only miss a fault
 	if n := b.different(); n != begun {
 		t.Errorf("%d messages were begun long after the last renewal", n-begun)
 	}
 	s.RefuseRequests(rocketmq.LockQueues, 0, 0)
-	eventually(t, "all handled", func() bool { return b.different() == p.sent })
+	eventually.True(t, "all handled", func() bool { return b.different() == p.sent })
 	leave(t, first)
 	if n := b.repeated(); n > 0 {
 		t.Errorf("%d handled again", n)
 	}
 }
 
-// A lock that went to another is gone: the handlers that run end, and nothing is
-// confirmed or unlocked by who lost it.
+// If another member has taken the lock, the previous member lets its running handlers end. It does
+// not commit or unlock.
 func TestLockLost(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	entered, proceed := make(chan struct{}, 10), make(chan struct{})
 	c := config(t, s, func(*primitive.MessageExt) pullloop.Result {
@@ -309,7 +324,7 @@ func TestLockLost(t *testing.T) {
 	first := start(t, c)
 	newProducer(t, s).sendN(1, 1)
 	<-entered
-	// The clock of the broker runs ahead; somebody else takes the lock.
+	// The broker's clock jumps ahead, and another client takes the lock.
 	s.StepClock(2 * time.Minute)
 	other := remoting.NewCluster(nil, remoting.Options{})
 	defer other.Close()
@@ -318,8 +333,8 @@ func TestLockLost(t *testing.T) {
 	if err != nil || len(held) != 1 {
 		t.Fatalf("%v, %v", held, err)
 	}
-	s.Cut(func(c rocketmq.Conn) bool { return c.ClientID != "" }) // it asks again
-	eventually(t, "a member again", func() bool { return len(s.Members(group)) == 1 })
+	s.Cut(func(c rocketmq.Conn) bool { return c.ClientID != "" }) // the member then checks its lock
+	eventually.True(t, "a member again", func() bool { return len(s.Members(group)) == 1 })
 	commits := 0
 	s.Control(rocketmq.CommitOffset, func(r rocketmq.Request) rocketmq.Verdict {
 		if r.Fields["topic"] == topic {

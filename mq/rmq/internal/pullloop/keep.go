@@ -4,13 +4,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// revivePause is between two tries to reach a broker whose connection broke.
+// revivePause is the pause between two attempts to reach a broker after its connection was lost.
 const revivePause = 200 * time.Millisecond
 
-// keep keeps the membership and the locks, until the queues are given up.
+// keep maintains the membership and the locks until all queues are given up.
 func (l *Loop) keep() {
 	beat, renew := time.NewTicker(l.config.Times.Beat), time.NewTicker(l.config.Times.Renew)
 	defer beat.Stop()
@@ -34,7 +34,7 @@ func (l *Loop) keep() {
 	}
 }
 
-// each calls a function for the brokers that are meant, for all at once.
+// each calls do concurrently for all brokers that meant selects, and waits for the calls.
 func (l *Loop) each(meant func(*broker) bool, do func(remoting.Broker)) {
 	var wg sync.WaitGroup
 	l.mu.Lock()
@@ -48,7 +48,7 @@ func (l *Loop) each(meant func(*broker) bool, do func(remoting.Broker)) {
 	wg.Wait()
 }
 
-// beat reports whether a heartbeat came through.
+// beat sends a heartbeat and reports whether the broker answered it.
 func (l *Loop) beat(b remoting.Broker) bool {
 	h := remoting.Heartbeat{ClientID: l.config.ClientID, Group: l.config.Group, FromWhere: string(l.config.From.Where)}
 	for _, s := range l.config.Subscriptions {
@@ -62,8 +62,8 @@ func (l *Loop) beat(b remoting.Broker) bool {
 	return err == nil
 }
 
-// revive reaches the brokers again whose connection broke, and has the locks of
-// their queues said to be held still. It returns whether there are any left.
+// revive reconnects to the brokers whose connection was lost, and renews the locks of their queues.
+// It reports whether brokers are still unreachable.
 func (l *Loop) revive() (left bool) {
 	l.each(func(b *broker) bool { return b.lost }, func(b remoting.Broker) {
 		losses := l.lossesOf(b)
@@ -81,9 +81,9 @@ func (l *Loop) revive() (left bool) {
 	return left
 }
 
-// found notes that a broker has the member. One that was away may have forgotten
-// who holds what: queues that are not held are not taken until all had time to say.
-// It does not count if the connection broke again meanwhile.
+// found records that a broker lists the member again. A broker that was unreachable may have lost
+// its locks, so the member takes no new queues until all members had time to renew theirs. found
+// returns false if the connection was lost again in the meantime.
 func (l *Loop) found(b remoting.Broker, losses int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -104,7 +104,7 @@ func (l *Loop) lossesOf(b remoting.Broker) int {
 	return l.brokers[b.Name].losses
 }
 
-// renew renews the locks that are held at a broker.
+// renew renews the locks that the member holds at a broker.
 func (l *Loop) renew(b remoting.Broker) {
 	held := map[remoting.Queue]*line{}
 	var queues []remoting.Queue

@@ -13,36 +13,37 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// Pauses between two tries to lock a queue that another holds: short at first, as
-// who gives it up only ends what runs.
+// Pauses between two attempts to lock a queue that another member holds. They are short at first,
+// because a member that gives up a queue only waits for its running handlers.
 const (
 	lockPause = 20 * time.Millisecond
 	lockCeil  = 500 * time.Millisecond
 )
 
-// line is a queue of this member, from when it wants it until it has given it up.
+// line reads one queue. It exists from the time at which the member wants the queue until it has
+// given it up.
 type line struct {
 	*Loop
 	queue remoting.Queue
-	name  *primitive.MessageQueue // the same, for messages
+	name  *primitive.MessageQueue // the same queue, as used in messages
 	sub   *Subscription
 
-	ctx  context.Context // ends when the queue is to be given up
+	ctx  context.Context // ends when the queue must be given up
 	stop context.CancelFunc
 	done chan struct{}
 
-	renewing sync.Mutex // held while the lock is renewed, and given up
-	released bool       // it is given up; guarded by renewing
+	renewing sync.Mutex // held while the lock is renewed or released
+	released bool       // the lock was released; guarded by renewing
 
 	mu       sync.Mutex
 	lease    lease
 	changed  chan struct{} // closed when the lease changes
 	progress progress
-	running  int           // messages that are begun, and not over or given up
-	idle     chan struct{} // closed when running comes to 0
+	running  int           // number of begun messages that are neither completed nor given up
+	idle     chan struct{} // closed when running reaches 0
 }
 
 func newLine(l *Loop, q remoting.Queue) *line {
@@ -54,7 +55,7 @@ func newLine(l *Loop, q remoting.Queue) *line {
 	return x
 }
 
-// run is the life of a line.
+// run acquires the queue, reads it and gives it up.
 func (x *line) run() {
 	defer x.ended(x)
 	defer close(x.done)
@@ -69,8 +70,8 @@ func (x *line) run() {
 	}
 }
 
-// acquire waits for the lock. It reports whether the broker may have given it, which
-// it may although the line is to be given up.
+// acquire blocks until the broker grants the lock or the queue must be given up. It reports whether
+// the broker may have granted the lock. This can also be the case when the queue must be given up.
 func (x *line) acquire() bool {
 	began, unsure := time.Now(), false
 	for failures := 0; ; {
@@ -99,8 +100,8 @@ func (x *line) acquire() bool {
 	}
 }
 
-// unlock gives the lock up, after a renewal that is under way: one that comes to the
-// broker later would lock the queue for a minute, for nobody.
+// unlock releases the lock. It first waits for a renewal that is in progress: if that arrived at
+// the broker after the release, it would lock the queue for a minute without a holder.
 func (x *line) unlock() {
 	x.renewing.Lock()
 	defer x.renewing.Unlock()
@@ -118,7 +119,7 @@ func (x *line) unlock() {
 	}
 }
 
-// last returns a context for what has to be done in the end.
+// last returns a context for the final requests of a line.
 func (x *line) last() (context.Context, context.CancelFunc) {
 	if x.hard.Err() != nil {
 		return context.WithTimeout(context.Background(), lastCalls)
@@ -126,12 +127,12 @@ func (x *line) last() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(x.hard, remoting.DefaultTimeout)
 }
 
-// String names the queue.
+// String returns the topic, the broker and the ID of the queue.
 func (x *line) String() string {
 	return fmt.Sprintf("%s/%s/%d", x.queue.Topic, x.queue.Broker, x.queue.ID)
 }
 
-// find finds out where to begin.
+// find determines the start offset. It returns false if the queue must be given up first.
 func (x *line) find() bool {
 	for failures := 0; x.ctx.Err() == nil; {
 		begin, committed, err := x.start()
@@ -148,9 +149,9 @@ func (x *line) find() bool {
 	return false
 }
 
-// start returns where to begin, and what is committed of it, as the client does. A
-// place that is chosen now is committed before anything is handled: it would be
-// another the next time.
+// start returns the start offset and the committed offset, determined as in the client. A start
+// offset that is chosen now is committed before any message is handled, because a later choice
+// would give another result.
 func (x *line) start() (begin, committed int64, err error) {
 	begin, ok, err := x.cluster.StartOffset(x.ctx, x.config.Group, x.queue)
 	if err != nil || ok {
@@ -171,7 +172,7 @@ func (x *line) start() (begin, committed int64, err error) {
 	return begin, begin, err
 }
 
-// pulls pulls and handles, until the queue is to be given up or is lost.
+// pulls pulls and handles messages until the queue must be given up or is lost.
 func (x *line) pulls() {
 	for failures := 0; x.await(); {
 		err := x.round()
@@ -191,7 +192,7 @@ func (x *line) pulls() {
 	}
 }
 
-// complain logs the first of several failures, and has the routes looked at.
+// complain logs the first of several failures and requests a new read of the routes.
 func (x *line) complain(failures int, what string, err error) {
 	x.reroute.Store(true)
 	poke(x.wake)
@@ -200,9 +201,9 @@ func (x *line) complain(failures int, what string, err error) {
 	}
 }
 
-// round pulls once, handles what came and commits.
+// round pulls once, handles the messages and commits.
 func (x *line) round() error {
-	if err := x.commit(x.hard); err != nil { // what could not be before
+	if err := x.commit(x.hard); err != nil { // retry a commit that failed before
 		return err
 	}
 	p, err := x.cluster.Pull(x.ctx, remoting.PullRequest{
@@ -236,7 +237,7 @@ func (x *line) round() error {
 	return x.commit(x.hard)
 }
 
-// Decode reads the messages of a pull.
+// Decode parses the messages of a pull.
 func Decode(body []byte) (msgs []*primitive.MessageExt, err error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -248,7 +249,7 @@ func Decode(body []byte) (msgs []*primitive.MessageExt, err error) {
 
 var errUnsure = errors.New("it is not known whether the queue is still locked")
 
-// commit has the broker know how far the queue is, if it does not.
+// commit commits the current offset of the queue if the broker does not have it yet.
 func (x *line) commit(ctx context.Context) error {
 	x.mu.Lock()
 	done, committed, may := x.progress.done(), x.progress.committed, x.lease.mayCommit(time.Now())
@@ -265,13 +266,13 @@ func (x *line) commit(ctx context.Context) error {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.lease.doubted.Equal(doubted) { // else the broker may have forgotten this one, too
+	if x.lease.doubted.Equal(doubted) { // otherwise the broker may have lost this commit too
 		x.progress.committed = done
 	}
 	return nil
 }
 
-// finish waits for what was begun, and commits for the last time.
+// finish waits for the begun messages and commits for the last time.
 func (x *line) finish() {
 	x.awaitIdle()
 	var err error
@@ -282,7 +283,7 @@ func (x *line) finish() {
 		}
 		if !x.isHeld() {
 			cancel()
-			return // lost: another says how far it is
+			return // another member commits the offset now
 		}
 		err = x.commit(ctx)
 		cancel()
@@ -292,11 +293,11 @@ func (x *line) finish() {
 		pause.For(x.hard, backoff(failures))
 	}
 	x.fail(err)
-	x.config.Log.Warn("bluegreen: what was handled of a queue is not confirmed, and will be delivered again",
+	x.config.Log.Warn("bluegreen: offsets of a queue could not be saved; its last messages will be delivered again",
 		"group", x.config.Group, "queue", x.String(), "error", err)
 }
 
-// ask asks whether the queue is still locked.
+// ask checks whether the member still has the lock.
 func (x *line) ask(ctx context.Context) {
 	asked := time.Now()
 	held, err := x.cluster.Lock(ctx, x.broker(x.queue.Broker), x.config.Group, x.config.ClientID, []remoting.Queue{x.queue})
@@ -309,8 +310,8 @@ func (x *line) ask(ctx context.Context) {
 	}
 }
 
-// await waits until messages may be begun. It returns false when the queue is to be
-// given up, or is lost.
+// await blocks until messages may be begun. It returns false if the queue must be given up or is
+// lost.
 func (x *line) await() bool {
 	for {
 		x.mu.Lock()
@@ -333,7 +334,7 @@ func (x *line) await() bool {
 	}
 }
 
-// change changes the lease, and tells who waits for it.
+// change changes the lease and wakes the goroutines that wait for a change.
 func (x *line) change(do func(*lease)) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -344,8 +345,8 @@ func (x *line) change(do func(*lease)) {
 
 func (x *line) grant(asked time.Time) { x.change(func(l *lease) { l.grant(asked) }) }
 
-// doubt notes that the broker may have forgotten the lock, and what was committed
-// last: brokers that are killed do.
+// doubt records that the broker may have lost the lock and the last commit, as a killed broker
+// does.
 func (x *line) doubt(now time.Time) {
 	x.change(func(l *lease) {
 		l.doubt(now)
@@ -355,11 +356,11 @@ func (x *line) doubt(now time.Time) {
 
 func (x *line) deny() {
 	x.change(func(l *lease) { l.deny() })
-	x.config.Log.Warn("bluegreen: another member has the lock of a queue; what is in work may be handled by it as well",
+	x.config.Log.Warn("bluegreen: another member has locked a queue; it may handle the messages in work again",
 		"group", x.config.Group, "queue", x.String())
 }
 
-// isHeld reports whether the lock was given and, as far as is known, not lost.
+// isHeld reports whether the lock was granted and is not known to be lost.
 func (x *line) isHeld() bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()

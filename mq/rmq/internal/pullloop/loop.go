@@ -10,53 +10,52 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// lastCalls is how long requests may take that are made when there is no more time.
+// lastCalls is the timeout of requests that are sent after the deadline of Leave.
 const lastCalls = time.Second
 
-// Loop is a member of a group. Its methods may be called concurrently.
+// Loop is a member of a consumer group. Its methods may be called concurrently.
 type Loop struct {
 	config  Config
 	cluster *remoting.Cluster
 	subs    map[string]*Subscription
-	slots   map[string]chan struct{} // by topic: handlers that run
+	slots   map[string]chan struct{} // by topic; limits the running handlers
 
 	ctx    context.Context // ends when the member begins to leave
 	stop   context.CancelFunc
-	hard   context.Context // ends when there is no more time for it
+	hard   context.Context // ends at the deadline of Leave
 	hurry  context.CancelFunc
-	life   context.Context // ends when it has given up its queues
+	life   context.Context // ends when the member has given up its queues
 	end    context.CancelFunc
 	leave  sync.Once
 	left   error
-	parts  sync.WaitGroup // steer
-	kept   sync.WaitGroup // keep
-	inWork sync.WaitGroup // handlers
-	active atomic.Int64   // handlers
+	parts  sync.WaitGroup // the goroutine of steer
+	kept   sync.WaitGroup // the goroutine of keep
+	inWork sync.WaitGroup // running handlers
+	active atomic.Int64   // number of running handlers
 
-	wake    chan struct{} // something changed that steer goes by
-	broken  chan struct{} // a connection broke
+	wake    chan struct{} // steer must check the queues again
+	broken  chan struct{} // a connection was lost
 	reroute atomic.Bool   // the routes may have changed
 
 	mu      sync.Mutex
 	brokers map[string]*broker
 	lines   map[remoting.Queue]*line
-	failed  []error // while it leaves
+	failed  []error // errors during Leave
 }
 
-// broker is a broker as the loop knows it.
+// broker is the loop's state of a broker.
 type broker struct {
 	remoting.Broker
-	lost   bool      // no heartbeat since the connection broke; so it begins
-	was    bool      // a heartbeat came through once
-	losses int       // of connections
-	takes  time.Time // from when on queues may be taken that others may hold
+	lost   bool      // no heartbeat was answered since the connection was lost; initially true
+	was    bool      // a heartbeat was answered at least once
+	losses int       // number of lost connections
+	takes  time.Time // before this time, queues that other members may hold must not be taken
 }
 
-// Start begins a membership. It returns at once: the brokers have the member in
-// their lists soon after.
+// Start starts a membership. It returns at once; the brokers list the member shortly after.
 func Start(c Config) *Loop {
 	c.Times = c.Times.orDefault()
 	l := &Loop{
@@ -79,18 +78,18 @@ func Start(c Config) *Loop {
 	return l
 }
 
-// Gated reports whether the loop begins nothing any more.
+// Gated reports whether the loop no longer begins messages.
 func (l *Loop) Gated() bool { return l.ctx.Err() != nil }
 
-// asked is told what brokers ask. They want an answer to none of it.
+// asked receives the requests of brokers. None of them needs an answer.
 func (l *Loop) asked(_ string, request *remoting.Command) {
 	if request.Code == remoting.ReqNotifyIDsChanged && request.Fields["consumerGroup"] == l.config.Group {
 		poke(l.wake)
 	}
 }
 
-// lost is told that a connection broke. Whether the locks are still there is not
-// known until the broker is asked.
+// lost is called when a connection was lost. The state of the locks is then unknown until the
+// broker is asked.
 func (l *Loop) lost(addr string) {
 	now := time.Now()
 	l.mu.Lock()
@@ -110,7 +109,7 @@ func (l *Loop) lost(addr string) {
 	poke(l.broken)
 }
 
-// learn takes over where brokers are.
+// learn updates the addresses of the brokers.
 func (l *Loop) learn(all []remoting.Broker) {
 	l.cluster.Learn(all)
 	l.mu.Lock()
@@ -133,7 +132,7 @@ func (l *Loop) broker(name string) remoting.Broker {
 	return remoting.Broker{Name: name}
 }
 
-// present returns the brokers that are connected to.
+// present returns the connected brokers.
 func (l *Loop) present() (all []remoting.Broker) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -145,7 +144,8 @@ func (l *Loop) present() (all []remoting.Broker) {
 	return all
 }
 
-// takesIn returns how long no queue of a broker may be taken that others may hold.
+// takesIn returns the time for which the member must not take queues of a broker that other members
+// may hold.
 func (l *Loop) takesIn(name string) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -156,9 +156,9 @@ func (l *Loop) takesIn(name string) time.Duration {
 	return time.Until(b.takes)
 }
 
-// Leave ends the membership: nothing is begun any more, what runs is waited for and
-// committed, the queues are unlocked, the brokers forget the member. When ctx ends,
-// handlers are not waited for. Later calls return what the first one returned.
+// Leave ends the membership. It begins no further messages, waits for the running handlers, commits
+// their messages, unlocks the queues and unregisters from the brokers. When ctx ends, it no longer
+// waits for handlers. Later calls return the result of the first call.
 func (l *Loop) Leave(ctx context.Context) error {
 	l.leave.Do(func() { l.left = l.doLeave(ctx) })
 	return l.left
@@ -166,12 +166,12 @@ func (l *Loop) Leave(ctx context.Context) error {
 
 func (l *Loop) doLeave(ctx context.Context) error {
 	defer context.AfterFunc(ctx, l.hurry)()
-	defer l.hurry() // who still runs a handler then keeps nothing up
+	defer l.hurry() // a handler that still runs then blocks nothing
 	if ctx.Err() != nil {
 		l.hurry()
 	}
 	l.stop()
-	l.parts.Wait() // no further lines
+	l.parts.Wait() // no lines are started after this
 	for _, line := range l.linesNow() {
 		<-line.done
 	}
@@ -186,7 +186,8 @@ func (l *Loop) doLeave(ctx context.Context) error {
 	defer cancel()
 	var all sync.WaitGroup
 	for _, b := range l.present() {
-		all.Go(func() { _ = l.cluster.Unregister(last, b, l.config.ClientID, l.config.Group) }) // the connection ends as well
+		// The end of the connection has the same effect.
+		all.Go(func() { _ = l.cluster.Unregister(last, b, l.config.ClientID, l.config.Group) })
 	}
 	all.Wait()
 	l.cluster.Close()
@@ -195,8 +196,8 @@ func (l *Loop) doLeave(ctx context.Context) error {
 	return errors.Join(errors.Join(l.failed...), late)
 }
 
-// awaitHandlers waits also for those whose message was sent back because they took
-// too long.
+// awaitHandlers waits for all handlers, including those whose message was sent back because they
+// took too long.
 func (l *Loop) awaitHandlers() {
 	over := make(chan struct{})
 	go func() {
@@ -219,7 +220,7 @@ func (l *Loop) linesNow() []*line {
 	return all
 }
 
-// fail notes what Leave returns, if it is under way.
+// fail adds an error to the result of Leave if the member is leaving.
 func (l *Loop) fail(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -228,7 +229,7 @@ func (l *Loop) fail(err error) {
 	}
 }
 
-// poke signals on a channel with room for one.
+// poke sends a signal on a channel with capacity 1, unless one is already pending.
 func poke(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -236,7 +237,7 @@ func poke(c chan struct{}) {
 	}
 }
 
-// backoff returns a random time that grows with the number of failures, to 3 s.
+// backoff returns a random pause that grows with the number of failures, up to 3 s.
 func backoff(failures int) time.Duration {
 	d := min(100*time.Millisecond<<min(failures, 8), 3*time.Second)
 	return d/2 + rand.N(d/2)

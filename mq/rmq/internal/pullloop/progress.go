@@ -1,14 +1,14 @@
 package pullloop
 
-// progress is how far a queue is. It is pure. Messages are begun in their order, one
-// by one, and end in any.
+// progress is the progress in a queue. It has no side effects. Messages begin one after the other
+// in the order of the queue, and end in any order.
 type progress struct {
-	next      int64              // the first offset that was neither begun nor skipped
-	open      map[int64]struct{} // begun, and not over
-	committed int64              // what the broker knows
+	next      int64              // first offset that was neither begun nor skipped
+	open      map[int64]struct{} // begun and not completed
+	committed int64              // offset that the broker has stored
 }
 
-// unknown is no offset.
+// unknown stands for an unknown offset.
 const unknown = -1
 
 func startAt(offset, committed int64) progress {
@@ -20,16 +20,16 @@ func (p *progress) begin(offset int64) {
 	p.next = offset + 1
 }
 
-// skip notes that there is nothing to do up to an offset, which it leaves out.
+// skip records that all messages before the offset to need no handling.
 func (p *progress) skip(to int64) { p.next = max(p.next, to) }
 
-// reset goes to an offset because the broker says that others do not exist.
+// reset moves to an offset because the broker reports that the current one does not exist.
 func (p *progress) reset(to int64) { p.next = to }
 
-// end notes that a message is over: handled, or sent back.
+// end records that a message is completed: handled or sent back.
 func (p *progress) end(offset int64) { delete(p.open, offset) }
 
-// done returns the offset that may be committed: all before it is over.
+// done returns the offset that may be committed. All messages before it are completed.
 func (p *progress) done() int64 {
 	done := p.next
 	for offset := range p.open {

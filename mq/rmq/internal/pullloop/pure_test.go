@@ -10,11 +10,11 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"pgregory.net/rapid"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// Whatever the order in which messages end, all before what may be committed are
-// over, and it is as far as it can be.
+// In whatever order messages end, all messages before the offset of done are completed, and the
+// offset is the highest possible one.
 func TestProgress(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := startAt(10, 10)
@@ -91,7 +91,7 @@ func TestLease(t *testing.T) {
 	}
 }
 
-// Passing over messages of other groups allocates nothing.
+// Skipping messages of other groups does not allocate.
 func TestSkippingAllocatesNothing(t *testing.T) {
 	l := &Loop{
 		config: Config{Own: func(context.Context, *primitive.MessageExt) (bool, error) { return false, nil }, Log: slog.Default()},
@@ -124,7 +124,7 @@ func TestSkippingAllocatesNothing(t *testing.T) {
 	}
 }
 
-// Brokers compare hashes, of which some are equal.
+// Brokers compare hashes of tags, and different tags can have the same hash.
 func TestTagsAreCompared(t *testing.T) {
 	tests := []struct {
 		kind, expression, tag string
@@ -134,7 +134,7 @@ func TestTagsAreCompared(t *testing.T) {
 		{"", "*", "", true},
 		{"TAG", "Aa || red", "Aa", true},
 		{"", "Aa||red", "red", true},
-		{"", "Aa||red", "BB", false}, // has the hash of Aa
+		{"", "Aa||red", "BB", false}, // has the same hash as Aa
 		{"", "Aa", "", false},
 		{"SQL92", "a > 1", "BB", true},
 	}

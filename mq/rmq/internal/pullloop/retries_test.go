@@ -11,6 +11,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 )
 
@@ -18,9 +19,10 @@ func quick() rocketmq.Option {
 	return rocketmq.WithDelayLevels(time.Millisecond, time.Millisecond, 5*time.Millisecond)
 }
 
-// A message that always fails is tried as often as the options say, and goes to the
-// dead letters.
+// A message that always fails is retried as often as the options allow, and then becomes a dead
+// letter.
 func TestDeadLetters(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1), quick())
 	b := newBook()
 	c := config(t, s, func(m *primitive.MessageExt) pullloop.Result {
@@ -31,7 +33,7 @@ func TestDeadLetters(t *testing.T) {
 	l := start(t, c)
 	p := newProducer(t, s)
 	p.sendN(3, 1)
-	eventually(t, "a dead letter, and the others", func() bool {
+	eventually.True(t, "a dead letter, and the others", func() bool {
 		return len(s.Messages("%DLQ%"+group)) == 1 && len(b.of("m0")) > 0 && len(b.of("m2")) > 0
 	})
 	leave(t, l)
@@ -48,8 +50,10 @@ func TestDeadLetters(t *testing.T) {
 	}
 }
 
-// What the broker does not take back is handled again here, and not confirmed.
+// If the broker refuses to take a message back, the member handles it again and does not confirm
+// it.
 func TestSendBackRefused(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1), quick())
 	s.RefuseRequests(rocketmq.SendBack, -1, rocketmq.SystemBusy)
 	var tries atomic.Int64
@@ -57,7 +61,7 @@ func TestSendBackRefused(t *testing.T) {
 		return pullloop.Result{Failed: string(m.Body) == "m1" && tries.Add(1) > 0}
 	}))
 	newProducer(t, s).sendN(4, 1)
-	eventually(t, "three tries", func() bool { return tries.Load() >= 3 })
+	eventually.True(t, "three tries", func() bool { return tries.Load() >= 3 })
 	if got := sum(s.Offsets(group), topic); got > 1 {
 		t.Errorf("committed up to %d, past a message that is not over", got)
 	}
@@ -70,11 +74,12 @@ func TestSendBackRefused(t *testing.T) {
 	s.RefuseRequests(rocketmq.SendBack, 0, 0)
 	b := newBook()
 	start(t, config(t, s, b.handler("next")))
-	eventually(t, "the rest at the next", func() bool { return b.different() == 3 })
+	eventually.True(t, "the rest at the next", func() bool { return b.different() == 3 })
 }
 
-// A handler that takes too long holds up its queue until then, and no other.
+// A handler that takes too long blocks its queue until the timeout, and no other queue.
 func TestHandlerTakesTooLong(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 2), quick())
 	b, proceed := newBook(), make(chan struct{})
 	c := config(t, s, func(m *primitive.MessageExt) pullloop.Result {
@@ -89,13 +94,13 @@ func TestHandlerTakesTooLong(t *testing.T) {
 	l := start(t, c)
 	p := newProducer(t, s)
 	p.sendN(10, 2)
-	eventually(t, "the rest, and the slow one again", func() bool { return b.different() == 10 })
+	eventually.True(t, "the rest, and the slow one again", func() bool { return b.different() == 10 })
 	left := make(chan error)
 	go func() { left <- l.Leave(deadline(t)) }()
 	select {
 	case err := <-left:
 		t.Errorf("left while the handler runs: %v", err)
-	case <-time.After(50 * time.Millisecond): // it can only be too short to see a mistake
+	case <-time.After(50 * time.Millisecond): // a shorter wait could only miss a fault
 	}
 	close(proceed)
 	if err := <-left; err != nil {
@@ -106,24 +111,26 @@ func TestHandlerTakesTooLong(t *testing.T) {
 	}
 }
 
-// Offsets that are not there any more are passed over.
+// The member skips offsets that no longer exist.
 func TestTrimmed(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	p := newProducer(t, s)
 	p.sendN(20, 1)
 	s.Trim(topic, 5)
 	b := newBook()
 	l := start(t, config(t, s, b.handler("")))
-	eventually(t, "those that are there", func() bool { return b.different() == 5 })
+	eventually.True(t, "those that are there", func() bool { return b.different() == 5 })
 	leave(t, l)
 	if got := sum(s.Offsets(group), topic); got != 20 {
 		t.Errorf("committed up to %d, want 20", got)
 	}
 }
 
-// Where a group begins that has committed nothing: at the end that there was then,
-// also if it is only asked for again later.
+// A group without a committed offset begins at the end that the queue had at the first request,
+// even if the member asks again later.
 func TestBegin(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		from pullloop.From
 		want int
@@ -137,7 +144,7 @@ func TestBegin(t *testing.T) {
 			s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 			p := newProducer(t, s)
 			p.sendN(20, 1)
-			s.Trim(topic, 10) // else the broker says 0, as if it had been committed
+			s.Trim(topic, 10) // otherwise the broker returns 0, as if it had been committed
 			c := config(t, s, newBook().handler(""))
 			c.From = tt.from
 			c.Own = func(ctx context.Context, _ *primitive.MessageExt) (bool, error) {
@@ -146,7 +153,7 @@ func TestBegin(t *testing.T) {
 			}
 			l := start(t, c)
 			if tt.from.Where != pullloop.FromFirst {
-				eventually(t, "begun", func() bool {
+				eventually.True(t, "begun", func() bool {
 					_, ok := s.Offsets(group)[rocketmq.Queue{Topic: topic}]
 					return ok
 				})
@@ -157,13 +164,14 @@ func TestBegin(t *testing.T) {
 			c = config(t, s, b.handler(""))
 			c.From = tt.from
 			start(t, c)
-			eventually(t, "handled", func() bool { return b.different() == tt.want })
+			eventually.True(t, "handled", func() bool { return b.different() == tt.want })
 		})
 	}
 }
 
-// The broker selects by hashes of tags, of which some are equal.
+// The broker selects by hashes of tags, and different tags can have the same hash.
 func TestTags(t *testing.T) {
+	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	b := newBook()
 	c := config(t, s, b.handler(""))
@@ -175,8 +183,8 @@ func TestTags(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "two handled", func() bool { return b.different() == 2 })
-	eventually(t, "all passed over", func() bool { return sum(s.Offsets(group), topic) == 4 })
+	eventually.True(t, "two handled", func() bool { return b.different() == 2 })
+	eventually.True(t, "all passed over", func() bool { return sum(s.Offsets(group), topic) == 4 })
 	leave(t, l)
 	if len(b.of("red")) != 1 || len(b.of("Aa")) != 1 {
 		t.Errorf("handled %v", b.all)

@@ -9,25 +9,24 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 const (
-	rerouteMost = time.Second // the least time between two looks at the routes
-	soon        = time.Second // when to look again at what failed
+	rerouteMost = time.Second // minimum interval between two reads of the routes
+	soon        = time.Second // pause after a failed check
 )
 
-// steering is what steer knows. It is its own.
+// steering is the state of steer. Only its goroutine uses it.
 type steering struct {
 	*Loop
-	routes map[string]*remoting.Route // by topic, as last heard
+	routes map[string]*remoting.Route // newest known route of each topic
 	routed time.Time
-	listed map[string]map[string]bool      // by broker: members
-	gone   map[string]map[string]time.Time // by broker: members that are listed no more, since when
+	listed map[string]map[string]bool      // members by broker
+	gone   map[string]map[string]time.Time // by broker: members that are no longer listed, with the time since when
 }
 
-// steer starts and stops lines, as the routes and the members have it, until the
-// member leaves; then it stops all.
+// steer starts and stops lines according to the routes and the members, until the member leaves.
 func (l *Loop) steer() {
 	s := &steering{
 		Loop: l, routes: map[string]*remoting.Route{},
@@ -41,13 +40,13 @@ func (l *Loop) steer() {
 		case <-next.C:
 			l.reroute.Store(true)
 		case <-l.ctx.Done():
-			return // lines stop by the same
+			return // the same context stops the lines
 		}
 		next.Reset(s.round())
 	}
 }
 
-// round looks at everything once, and returns when to do so again.
+// round checks routes, members and queues once, and returns the time until the next check.
 func (s *steering) round() time.Duration {
 	again := s.config.Times.Route
 	if s.reroute.Load() {
@@ -65,7 +64,7 @@ func (s *steering) round() time.Duration {
 	case err != nil:
 		s.config.Log.Debug("bluegreen: the members of a group are not known", "group", s.config.Group, "error", err)
 		return soon
-	case !slices.Contains(members, s.config.ClientID): // the next heartbeat says so
+	case !slices.Contains(members, s.config.ClientID): // the next heartbeat registers it
 		return soon
 	}
 	for _, topic := range slices.Sorted(maps.Keys(s.routes)) {
@@ -74,7 +73,8 @@ func (s *steering) round() time.Duration {
 	return min(again, s.bury())
 }
 
-// reread asks for the routes, and keeps what it knew of those that are not to be had.
+// reread reads the routes again and reports whether it got all of them. It keeps the previous route
+// of a topic if the read fails.
 func (s *steering) reread() (whole bool) {
 	whole = true
 	s.routed = time.Now()
@@ -93,7 +93,7 @@ func (s *steering) reread() (whole bool) {
 	return whole
 }
 
-// members returns those that any broker lists.
+// members returns the members that at least one broker lists.
 func (s *steering) members() ([]string, error) {
 	all, answered := map[string]bool{}, false
 	var failed error
@@ -116,7 +116,7 @@ func (s *steering) members() ([]string, error) {
 	return slices.Sorted(maps.Keys(all)), nil
 }
 
-// note sees who is listed no more at a broker.
+// note records the members that a broker no longer lists.
 func (s *steering) note(broker string, now map[string]bool) {
 	gone := s.gone[broker]
 	if gone == nil {
@@ -134,8 +134,8 @@ func (s *steering) note(broker string, now map[string]bool) {
 	s.listed[broker] = now
 }
 
-// bury unlocks the queues of members that are gone for some time, in their name: a
-// process that was killed did not. It returns when to look again.
+// bury unlocks the queues of members that have been missing for the grace period, on their behalf:
+// a killed process did not unlock them. It returns the time until the next check.
 func (s *steering) bury() time.Duration {
 	next := s.config.Times.Route
 	for broker, gone := range s.gone {
@@ -168,9 +168,8 @@ func (s *steering) queuesAt(broker string) (all []remoting.Queue) {
 	return all
 }
 
-// allot starts lines for the queues of a topic that the member is to have, and stops
-// the others. A line that is stopped gives its queue up by itself; one that has
-// ended pokes.
+// allot starts lines for the queues of a topic that the member must read, and stops the others. A
+// stopped line gives up its queue itself, and wakes steer when it has ended.
 func (s *steering) allot(r *remoting.Route, members []string) {
 	queues := make([]*primitive.MessageQueue, 0, len(r.Queues))
 	for _, q := range r.Queues {
@@ -196,7 +195,7 @@ func (s *steering) allot(r *remoting.Route, members []string) {
 	}
 }
 
-// ended forgets a line that has given up its queue.
+// ended removes a line that has given up its queue.
 func (l *Loop) ended(x *line) {
 	l.mu.Lock()
 	delete(l.lines, x.queue)

@@ -10,11 +10,11 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// work begins the messages of a pull, one after the other, and waits for them. What
-// it has not begun when the queue is to be given up is the next member's.
+// work begins the messages of a pull one after the other and waits for them. If the queue must be
+// given up, the next member handles the remaining messages.
 func (x *line) work(msgs []*primitive.MessageExt, p remoting.Pulled) {
 	for _, m := range msgs {
 		if !x.one(m, p) {
@@ -26,8 +26,8 @@ func (x *line) work(msgs []*primitive.MessageExt, p remoting.Pulled) {
 	x.awaitIdle()
 }
 
-// one decides on one message, and begins it if it is to be handled. It returns
-// false if nothing further is to be begun.
+// one decides about one message and begins it if it must be handled. It returns false if no further
+// message may be begun.
 func (x *line) one(m *primitive.MessageExt, p remoting.Pulled) bool {
 	if m.QueueOffset < x.next() {
 		return true
@@ -51,7 +51,7 @@ func (x *line) one(m *primitive.MessageExt, p remoting.Pulled) bool {
 	return true
 }
 
-// dress gives a message what the client gives it.
+// dress sets the fields and properties that the client sets on a message.
 func (x *line) dress(m *primitive.MessageExt, p remoting.Pulled) {
 	m.Queue = x.name
 	if prepared, _ := strconv.ParseBool(m.GetProperty(primitive.PropertyTransactionPrepared)); prepared {
@@ -61,7 +61,7 @@ func (x *line) dress(m *primitive.MessageExt, p remoting.Pulled) {
 	m.WithProperty(primitive.PropertyMaxOffset, strconv.FormatInt(p.Max, 10))
 }
 
-// begin has a message handled, when there is room for it.
+// begin starts the handler for a message as soon as the limit of handlers allows it.
 func (x *line) begin(m *primitive.MessageExt) bool {
 	slots := x.slots[x.queue.Topic]
 	select {
@@ -69,7 +69,7 @@ func (x *line) begin(m *primitive.MessageExt) bool {
 	case <-x.ctx.Done():
 		return false
 	}
-	if !x.await() { // the judge, and the wait for room, may have taken long
+	if !x.await() { // the checks and the wait before may have taken long
 		<-slots
 		return false
 	}
@@ -88,7 +88,7 @@ func (x *line) begin(m *primitive.MessageExt) bool {
 	return true
 }
 
-// over notes that a message is over, or given up.
+// over records that a message is completed, or given up if done is false.
 func (x *line) over(offset int64, done bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -100,8 +100,7 @@ func (x *line) over(offset int64, done bool) {
 	}
 }
 
-// awaitIdle waits until all messages that were begun are over, or there is no more
-// time.
+// awaitIdle blocks until all begun messages have ended or the deadline of Leave has passed.
 func (x *line) awaitIdle() {
 	x.mu.Lock()
 	idle, running := x.idle, x.running
@@ -115,8 +114,8 @@ func (x *line) awaitIdle() {
 	}
 }
 
-// handle handles a message until it is over: until the handler has succeeded, or the
-// broker has taken it back for later.
+// handle handles a message until the handler has succeeded or the broker has taken the message back
+// for a retry.
 func (x *line) handle(m *primitive.MessageExt) {
 	offset := m.QueueOffset
 	if topic := m.GetProperty(primitive.PropertyRetryTopic); topic != "" && strings.HasPrefix(m.Topic, remoting.RetryPrefix) {
@@ -127,7 +126,7 @@ func (x *line) handle(m *primitive.MessageExt) {
 		late := x.watch(m)
 		r := x.config.Handle(m)
 		if late.stop() {
-			return // it was sent back meanwhile
+			return // it was sent back in the meantime
 		}
 		if !r.Failed {
 			x.over(offset, true)
@@ -149,31 +148,50 @@ func (x *line) handle(m *primitive.MessageExt) {
 	}
 }
 
-// giveUp tries for the last time to send a message back; otherwise its queue is
-// committed only up to it.
+// giveUp tries to send a message back for the last time. If this fails, the queue is committed only
+// up to this message.
 func (x *line) giveUp(m *primitive.MessageExt, level int) {
 	err := x.sendBack(m, level)
 	if err != nil {
-		x.fail(fmt.Errorf("a message that failed will be delivered again, and what came after it: %w", err))
+		x.fail(fmt.Errorf("a failed message and those after it will be delivered again: %w", err))
 	}
 	x.over(m.QueueOffset, err == nil)
 }
 
+// sendBack returns a message to the broker for a retry. If the broker refuses permanently, the
+// member itself repeats the message until its attempts are used up, and then sends it to the dead
+// letters. Brokers do not accept other retries from a group whose members hold queue locks.
 func (x *line) sendBack(m *primitive.MessageExt, level int) error {
 	ctx, cancel := x.last()
 	defer cancel()
-	return x.cluster.SendBack(ctx, remoting.Returned{
-		Group: x.config.Group, Broker: x.queue.Broker, Topic: m.Topic, ID: m.MsgId, LogOffset: m.CommitLogOffset,
-		Level: level, MaxTries: x.config.MaxTries,
-	})
+	back := Return(x.config.Group, m)
+	back.Broker, back.Level, back.MaxTries = x.queue.Broker, level, x.config.MaxTries
+	err := x.cluster.SendBack(ctx, back)
+	if !remoting.IsRefusal(err) || level >= 0 && back.Tries < back.MaxTries {
+		return err
+	}
+	retries, err := x.config.Route(ctx, remoting.RetryTopic(x.config.Group))
+	if err != nil {
+		return err
+	}
+	return x.cluster.SendAnew(ctx, retries, back)
 }
 
-// firstRetryLevel is the delay of the first retry; each further one is a level higher.
+// Return describes a message that a group could not handle. The caller sets the broker and the
+// maximum number of attempts.
+func Return(group string, m *primitive.MessageExt) remoting.Returned {
+	return remoting.Returned{
+		Group: group, Topic: m.Topic, ID: m.MsgId, LogOffset: m.CommitLogOffset,
+		Tries: int(m.ReconsumeTimes), Flag: m.Flag, Properties: m.GetProperties(), Body: m.Body,
+	}
+}
+
+// firstRetryLevel is the delay level of the first retry. Each further retry is one level higher.
 const firstRetryLevel = 3
 
-// watched is a message in its handler that is sent back when that takes too long.
+// watched is a message in its handler. It is sent back if the handler takes too long.
 type watched struct {
-	timer *time.Timer // nil: it may take what it takes
+	timer *time.Timer // nil: no timeout
 	state atomic.Int32
 }
 
@@ -183,16 +201,17 @@ const (
 	handled
 )
 
-// watch sends a message back when its handler has not returned in time. The queue
-// goes on without it then.
+// watch sends a message back if its handler does not return in time. The queue then continues
+// without it.
 func (x *line) watch(m *primitive.MessageExt) *watched {
 	w := &watched{}
 	if x.config.Timeout <= 0 {
 		return w
 	}
-	// The handler may change the message meanwhile.
+	// The handler may change the message in the meantime.
 	offset, copied := m.QueueOffset, primitive.MessageExt{MsgId: m.MsgId, CommitLogOffset: m.CommitLogOffset, ReconsumeTimes: m.ReconsumeTimes}
-	copied.Topic = m.Topic
+	copied.Topic, copied.Body, copied.Flag = m.Topic, m.Body, m.Flag
+	copied.WithProperties(m.GetProperties())
 	w.timer = time.AfterFunc(x.config.Timeout, func() {
 		if w.state.Load() != inHandler || x.sendBack(&copied, firstRetryLevel+int(copied.ReconsumeTimes)) != nil {
 			return
@@ -206,7 +225,7 @@ func (x *line) watch(m *primitive.MessageExt) *watched {
 	return w
 }
 
-// stop ends the watch, and reports whether the message was sent back.
+// stop ends the watch and reports whether the message was sent back.
 func (w *watched) stop() bool {
 	if w.timer == nil {
 		return false

@@ -14,7 +14,8 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 )
 
@@ -25,7 +26,7 @@ const (
 
 var loops atomic.Int64
 
-// config returns a loop's configuration that owns and handles everything.
+// config returns the configuration of a loop that owns and handles all messages.
 func config(t *testing.T, s *rocketmq.Server, handle func(*primitive.MessageExt) pullloop.Result) pullloop.Config {
 	t.Helper()
 	names := remoting.NewCluster([]string{s.NameServerAddr()}, remoting.Options{})
@@ -45,7 +46,7 @@ func config(t *testing.T, s *rocketmq.Server, handle func(*primitive.MessageExt)
 	}
 }
 
-// patient waits for others to come back however slow the machine is.
+// patient returns c with long grace periods, so that members have time to return on a slow machine.
 func patient(c pullloop.Config) pullloop.Config {
 	c.Times.Grace, c.Times.Settle = time.Minute, time.Minute
 	return c
@@ -56,7 +57,7 @@ func wait(d time.Duration) {
 	<-t.C
 }
 
-// share gives each member a stretch of the queues.
+// share assigns a contiguous range of the queues to each member.
 func share(queues []*primitive.MessageQueue, members []string, id string) []*primitive.MessageQueue {
 	i, n := slices.Index(members, id), len(members)
 	return queues[len(queues)*i/n : len(queues)*(i+1)/n]
@@ -70,7 +71,7 @@ func start(t *testing.T, c pullloop.Config) *pullloop.Loop {
 }
 
 func deadline(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -82,15 +83,15 @@ func leave(t *testing.T, l *pullloop.Loop) {
 	}
 }
 
-// turn is one handling of a message.
+// turn is one call of the handler for a message.
 type turn struct {
 	who   string
-	id    string // as stored: a producer may send one again whose answer was lost
+	id    string // as stored: a producer may send a message twice if the answer was lost
 	tries int32
 	began time.Time
 }
 
-// book is who handled what.
+// book records the handler calls for each message.
 type book struct {
 	mu  sync.Mutex
 	all map[string][]turn
@@ -98,7 +99,7 @@ type book struct {
 
 func newBook() *book { return &book{all: map[string][]turn{}} }
 
-// handler takes some milliseconds.
+// handler returns a handler that takes some milliseconds.
 func (b *book) handler(who string) func(*primitive.MessageExt) pullloop.Result {
 	return func(m *primitive.MessageExt) pullloop.Result {
 		began := time.Now()
@@ -127,7 +128,7 @@ func (b *book) of(body string) []turn {
 	return b.all[body]
 }
 
-// by returns how many messages somebody handled.
+// by returns the number of messages that a member handled.
 func (b *book) by(who string) (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -141,7 +142,7 @@ func (b *book) by(who string) (n int) {
 	return n
 }
 
-// repeated returns how often messages were handled more than once.
+// repeated returns the number of repeated handler calls.
 func (b *book) repeated() (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -157,7 +158,7 @@ func (b *book) repeated() (n int) {
 	return n
 }
 
-// producer sends to a broker.
+// producer sends messages to a broker.
 type producer struct {
 	t      *testing.T
 	client *remoting.Client
@@ -180,17 +181,17 @@ func (p *producer) send(to string, queue int, body, properties string) error {
 	return err
 }
 
-// sendN sends messages to the queues in turn, each until it is stored.
+// sendN sends n messages to the queues in turn. It repeats each one until the broker has stored it.
 func (p *producer) sendN(n, queues int) {
 	p.t.Helper()
 	for range n {
 		body := fmt.Sprint("m", p.sent)
-		eventually(p.t, "sent", func() bool { return p.send(topic, p.sent%queues, body, "") == nil })
+		eventually.True(p.t, "sent", func() bool { return p.send(topic, p.sent%queues, body, "") == nil })
 		p.sent++
 	}
 }
 
-// flow sends messages until stop is called, every few milliseconds.
+// flow sends a message every few milliseconds until stop is called.
 func (p *producer) flow(queues int) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var load sync.WaitGroup
@@ -205,22 +206,6 @@ func (p *producer) flow(queues int) (stop func()) {
 	return func() {
 		cancel()
 		load.Wait()
-	}
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	const limit = 2 * time.Minute
-	deadline := time.After(limit)
-	for !holds() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Errorf("not within %v: %s", limit, what)
-			return
-		}
 	}
 }
 

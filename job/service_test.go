@@ -8,14 +8,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// world is a service in fake time: processes that agree over one memory, each by a
-// link of its own that can fail, and the log of what ran.
-type world struct {
+// testService is a service in fake time. Its processes share one in-memory coordinator, each over its own
+// link that can fail. The log contains all runs.
+type testService struct {
 	t        testing.TB
 	source   *sdk.MemorySource
 	memory   *server
@@ -23,10 +23,10 @@ type world struct {
 	revision int64
 	procs    map[string]*process
 	rules    joblog.Rules
-	took     atomic.Int64      // how long an item runs
-	heed     atomic.Int64      // how long it goes on when its context has ended
-	options  []sdk.Option      // of the clients
-	lanes    map[string]string // of processes; the others are in none
+	took     atomic.Int64      // duration of a run
+	heed     atomic.Int64      // how long a run continues after its context has ended
+	options  []sdk.Option      // options of the clients
+	lanes    map[string]string // lanes by process; the other processes are in the baseline
 }
 
 type process struct {
@@ -38,9 +38,9 @@ type process struct {
 	killed chan struct{}
 }
 
-func newWorld(t testing.TB) *world {
+func newTestService(t testing.TB) *testService {
 	t.Helper()
-	w := &world{
+	w := &testService{
 		t: t, memory: &server{}, procs: map[string]*process{},
 		rules: joblog.Rules{Dead: map[string]time.Time{}},
 	}
@@ -54,7 +54,7 @@ func newWorld(t testing.TB) *world {
 	return w
 }
 
-func (w *world) channel(blue, green sdk.Stage) *sdk.Channel {
+func (w *testService) channel(blue, green sdk.Stage) *sdk.Channel {
 	w.revision++
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "shop", Revision: w.revision, State: sdk.Active, Services: []string{"order"},
@@ -63,8 +63,8 @@ func (w *world) channel(blue, green sdk.Stage) *sdk.Channel {
 	}
 }
 
-// lasts says how long items run from now on.
-func (w *world) lasts(d time.Duration) { w.took.Store(int64(d)) }
+// lasts sets the duration of runs from now on.
+func (w *testService) lasts(d time.Duration) { w.took.Store(int64(d)) }
 
 func bit(b bool) int {
 	if b {
@@ -73,8 +73,8 @@ func bit(b bool) int {
 	return 0
 }
 
-// move publishes other stages.
-func (w *world) move(blue, green sdk.Stage) {
+// move publishes new stages.
+func (w *testService) move(blue, green sdk.Stage) {
 	w.t.Helper()
 	doc, err := w.channel(blue, green).Document()
 	if err != nil {
@@ -84,7 +84,7 @@ func (w *world) move(blue, green sdk.Stage) {
 	synctest.Wait()
 }
 
-func (w *world) client(name string, color sdk.Color) *sdk.Client {
+func (w *testService) client(name string, color sdk.Color) *sdk.Client {
 	w.t.Helper()
 	client, err := sdk.NewClient(sdk.Identity{Service: "order", Color: color, Lane: w.lanes[name], Boot: name, Host: name}, w.source,
 		append([]sdk.Option{sdk.WithLastGoodFile("")}, w.options...)...)
@@ -95,7 +95,7 @@ func (w *world) client(name string, color sdk.Color) *sdk.Client {
 }
 
 // start starts a process that runs the job.
-func (w *world) start(name string, color sdk.Color, schedule Schedule, items int, opts ...Option) *process {
+func (w *testService) start(name string, color sdk.Color, schedule Schedule, items int, opts ...Option) *process {
 	w.t.Helper()
 	client := w.client(name, color)
 	var err error
@@ -109,7 +109,7 @@ func (w *world) start(name string, color sdk.Color, schedule Schedule, items int
 }
 
 // run is the function of the job.
-func (w *world) run(ctx context.Context, p *process, it Item) error {
+func (w *testService) run(ctx context.Context, p *process, it Item) error {
 	e := joblog.Entry{
 		At: time.Now(), Job: it.Job, Item: it.Number, Fire: it.Fire, Token: it.Token, Process: p.name, Color: it.Color.String(), Cause: string(it.Cause),
 		Of: p.lane, Lane: tracing.FromContext(ctx).Lane(),
@@ -137,8 +137,8 @@ func (w *world) run(ctx context.Context, p *process, it Item) error {
 
 var errKilled = errors.New("killed")
 
-// kill ends a process without a word: nothing of it reaches the others any more.
-func (w *world) kill(p *process) {
+// kill ends a process abruptly: none of its requests reaches the server any more.
+func (w *testService) kill(p *process) {
 	w.rules.Dead[p.name] = time.Now()
 	p.cut(true)
 	close(p.killed)
@@ -147,7 +147,7 @@ func (w *world) kill(p *process) {
 }
 
 // stop shuts a process down.
-func (w *world) stop(p *process) {
+func (w *testService) stop(p *process) {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -159,8 +159,8 @@ func (w *world) stop(p *process) {
 	delete(w.procs, p.name)
 }
 
-// writes is how many documents all processes have written.
-func (w *world) writes() (n int) {
+// writes returns how many documents the running processes have written.
+func (w *testService) writes() (n int) {
 	for _, p := range w.procs {
 		p.mu.Lock()
 		n += p.writes
@@ -169,8 +169,8 @@ func (w *world) writes() (n int) {
 	return n
 }
 
-// end stops everything and judges the log.
-func (w *world) end() joblog.Verdict {
+// end stops all processes and checks the log.
+func (w *testService) end() joblog.Verdict {
 	w.t.Helper()
 	for _, p := range w.procs {
 		w.stop(p)
@@ -183,8 +183,8 @@ func (w *world) end() joblog.Verdict {
 	return v
 }
 
-// fires has every item of each fire in a time checked for a start.
-func (w *world) fires(s Schedule, items int, from, to time.Time) {
+// fires makes end check that every shard was started for each trigger time between from and to.
+func (w *testService) fires(s Schedule, items int, from, to time.Time) {
 	w.rules.Items = map[string]int{"settle": items}
 	w.rules.Fires = map[string][]time.Time{}
 	for at := s.Next(from); at.Before(to); at = s.Next(at) {

@@ -15,19 +15,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// brokers has the groups of all subscriptions, with one queue each. It is the driver
-// of the processes, too.
+// brokers contains the groups of all subscriptions, with one queue each. It also implements the
+// driver of the processes.
 type brokers struct {
 	mu      sync.Mutex
 	created map[string]bool
 	members map[string][]handover.Member
 	next    map[string]int64 // by group
 	end     int64
-	retries map[string]int64 // by group, that wait
-	delayed []string         // topics, of messages for blue at the first epoch
+	retries map[string]int64 // number of waiting retries by group
+	delayed []string         // topics of delayed messages for blue, sent in the first epoch
 	stamp   *mq.Stamp
 	down    error
-	refuses error // to delete groups
+	refuses error // error of EndLane
 	skipped []string
 }
 
@@ -78,7 +78,7 @@ func (b *brokers) Look(_ context.Context, sub mq.Subscription) ([]handover.Group
 	return all, b.down
 }
 
-// look returns how a group is; b.mu is held.
+// look returns the state of a group. The caller holds b.mu.
 func (b *brokers) look(name string, sub mq.Subscription) handover.Group {
 	next, read := b.next[name]
 	g := handover.Group{
@@ -133,7 +133,7 @@ func (b *brokers) Delayed(_ context.Context, each func(topic string, s *mq.Stamp
 	return nil
 }
 
-// driver is that of one process.
+// driver is the driver of one process.
 type driver struct {
 	*brokers
 	id sdk.Identity
@@ -172,23 +172,23 @@ func (m membership) Leave(context.Context) error {
 
 func (m membership) Stats() mq.MemberStats { return mq.MemberStats{} }
 
-// world is an estate on a fake clock, with real clients and runners.
-type world struct {
+// testCluster has a fake clock, and real clients and runners.
+type testCluster struct {
 	t       *testing.T
 	memory  *store.Memory
 	store   *store.Store
 	brokers *brokers
-	clients map[string]*sdk.Client // by boot id
+	clients map[string]*sdk.Client // by boot ID
 	events  []handover.Event
 	desk    *handover.Handover
 }
 
-// inWorld runs f with the channel checkout of the services stock and mail, each of
-// which has a blue and a green process.
-func inWorld(t *testing.T, f func(t *testing.T, w *world)) {
+// inWorld runs f with the channel checkout. It contains the services stock and mail, and each has a
+// blue and a green process.
+func inWorld(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, memory: store.NewMemory(), brokers: newBrokers(), clients: map[string]*sdk.Client{}}
+		w := &testCluster{t: t, memory: store.NewMemory(), brokers: newBrokers(), clients: map[string]*sdk.Client{}}
 		w.store = store.New(w.memory)
 		w.desk = handover.New(w.store, w.brokers, handover.WithObserver(func(e handover.Event) { w.events = append(w.events, e) }), handover.WithTimeout(time.Minute))
 		if _, err := w.store.Create(t.Context(), "checkout", []string{"stock", "mail"}); err != nil {
@@ -211,12 +211,12 @@ func inWorld(t *testing.T, f func(t *testing.T, w *world)) {
 	})
 }
 
-func (w *world) start(service string, color sdk.Color) {
+func (w *testCluster) start(service string, color sdk.Color) {
 	w.t.Helper()
 	w.run(sdk.Identity{Service: service, Color: color, Boot: service + "-" + color.String(), Host: "host"})
 }
 
-func (w *world) run(id sdk.Identity) {
+func (w *testCluster) run(id sdk.Identity) {
 	w.t.Helper()
 	client, err := sdk.NewClient(id, w.memory, sdk.WithReporter(w.memory.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
@@ -226,7 +226,7 @@ func (w *world) run(id sdk.Identity) {
 	mq.Run(client, mq.Follow(client), id.Service, []string{"orders"}, driver{w.brokers, id})
 }
 
-func (w *world) stop(boot string) {
+func (w *testCluster) stop(boot string) {
 	w.t.Helper()
 	if err := w.clients[boot].Shutdown(context.Background()); err != nil {
 		w.t.Error(err)
@@ -234,7 +234,7 @@ func (w *world) stop(boot string) {
 	delete(w.clients, boot)
 }
 
-func (w *world) history() *mq.History {
+func (w *testCluster) history() *mq.History {
 	w.t.Helper()
 	doc, err := w.memory.Load(w.t.Context(), mq.DataID)
 	if err != nil {
@@ -247,7 +247,7 @@ func (w *world) history() *mq.History {
 	return h
 }
 
-// want compares the states, by service.
+// want compares the states of the subscriptions, sorted by service.
 func want(t *testing.T, what string, got []handover.Status, err error, states ...handover.State) {
 	t.Helper()
 	var is []handover.State

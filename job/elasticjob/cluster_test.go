@@ -13,9 +13,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// world is a cluster of ElasticJob, the rules, and a drainer that follows them for
-// both colours, in a bubble of fake time.
-type world struct {
+// testCluster is an ElasticJob cluster with rules and a drainer that controls both colours, in fake time.
+type testCluster struct {
 	t        *testing.T
 	z        *zoo
 	source   *store.Memory
@@ -25,7 +24,7 @@ type world struct {
 	log      lines
 }
 
-// lines keeps what is logged.
+// lines collects the log.
 type lines struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -37,7 +36,7 @@ func (l *lines) Write(b []byte) (int, error) {
 	return l.text.Write(b)
 }
 
-// take returns what was logged since the last time.
+// take returns the log since the last call.
 func (l *lines) take() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -45,9 +44,9 @@ func (l *lines) take() string {
 	return l.text.String()
 }
 
-func newWorld(t *testing.T, change ...func(*Config)) *world {
+func newTestCluster(t *testing.T, change ...func(*Config)) *testCluster {
 	t.Helper()
-	w := &world{t: t, z: newZoo(), source: store.NewMemory()}
+	w := &testCluster{t: t, z: newZoo(), source: store.NewMemory()}
 	w.z.put("/ns", "", 0)
 	w.z.put("/ns/settle/config", "monitorExecution: true\nfailover: false\n", 0)
 	w.open(change...)
@@ -55,7 +54,7 @@ func newWorld(t *testing.T, change ...func(*Config)) *world {
 }
 
 // open starts a drainer and its clients.
-func (w *world) open(change ...func(*Config)) {
+func (w *testCluster) open(change ...func(*Config)) {
 	w.t.Helper()
 	logged := func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&w.log, nil)) }
 	w.d = newDrainer(testConfig(w.t, append(change, logged)...))
@@ -76,7 +75,7 @@ func (w *world) open(change ...func(*Config)) {
 	synctest.Wait()
 }
 
-func (w *world) close() {
+func (w *testCluster) close() {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -93,8 +92,8 @@ func (w *world) close() {
 	}
 }
 
-// publish makes the channel active with these stages.
-func (w *world) publish(blue, green sdk.Stage) {
+// publish activates the channel with the given stages.
+func (w *testCluster) publish(blue, green sdk.Stage) {
 	w.t.Helper()
 	w.revision++
 	share := func(s sdk.Stage) int { return int(s / sdk.Full) }
@@ -113,8 +112,8 @@ func (w *world) publish(blue, green sdk.Stage) {
 	synctest.Wait()
 }
 
-// server checks a server's status.
-func (w *world) server(what, job, ip, want string) {
+// server checks the status of a server.
+func (w *testCluster) server(what, job, ip, want string) {
 	w.t.Helper()
 	synctest.Wait()
 	if got := w.z.text("/ns/" + job + "/servers/" + ip); got != want {
@@ -122,8 +121,8 @@ func (w *world) server(what, job, ip, want string) {
 	}
 }
 
-// status is what is said of a job for blue.
-func (w *world) status(job string) JobStatus {
+// status returns the status of a job for blue.
+func (w *testCluster) status(job string) JobStatus {
 	w.t.Helper()
 	synctest.Wait()
 	for _, s := range w.d.Status().Jobs {
@@ -135,7 +134,7 @@ func (w *world) status(job string) JobStatus {
 	return JobStatus{}
 }
 
-func (w *world) wantState(what, job string, want State) JobStatus {
+func (w *testCluster) wantState(what, job string, want State) JobStatus {
 	w.t.Helper()
 	got := w.status(job)
 	if got.State != want {
@@ -144,8 +143,8 @@ func (w *world) wantState(what, job string, want State) JobStatus {
 	return got
 }
 
-// report is what blue's client says of the channel.
-func (w *world) report() sdk.ChannelReport {
+// report returns the report of blue's client for the channel.
+func (w *testCluster) report() sdk.ChannelReport {
 	w.t.Helper()
 	synctest.Wait()
 	state := w.clients.Blue.State()

@@ -1,0 +1,31 @@
+package elasticjob
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// TestFollowAfterClose: a closed Drainer takes no client, because nothing would end its
+// subscription.
+func TestFollowAfterClose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestCluster(t)
+		w.close()
+		client, err := sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue}, w.source, sdk.WithLastGoodFile(""))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := w.d.Follow(client); !errors.Is(err, errClosed) {
+			t.Errorf("got %v, want %v", err, errClosed)
+		}
+		if f := w.d.follows.Of(sdk.Blue); f != nil {
+			t.Error("the Drainer still has the client")
+		}
+		if err := client.Shutdown(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}

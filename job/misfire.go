@@ -1,0 +1,135 @@
+package job
+
+import (
+	"fmt"
+	"time"
+)
+
+// MisfirePolicy sets how a job handles missed runs. A run is missed if it could not start before
+// the next trigger time: the shard was still running, the job was on hold, or no process could
+// reach the coordinator. Dropped runs are logged and counted in [Counts.Missed].
+type MisfirePolicy uint8
+
+// The policies. None of them starts a run later than [WithStartingDeadline] allows.
+const (
+	RunNewest  MisfirePolicy = iota // start the newest missed run once, and drop the others; the default
+	RunAll                          // start each missed run, the oldest first
+	SkipMissed                      // drop all missed runs, and those that cannot start within 15 s
+)
+
+const (
+	// skipAfter is how late a run may start with SkipMissed. When a process stops or is drained,
+	// another one needs up to 12 s to start its shards.
+	skipAfter = 15 * time.Second
+	// mostMissed limits how many trigger times are counted for one start.
+	mostMissed = 10_000
+)
+
+// String returns the policy's name.
+func (p MisfirePolicy) String() string {
+	return [...]string{"run newest", "run all", "skip missed", "unknown"}[min(p, SkipMissed+1)]
+}
+
+// WithMisfirePolicy sets how the job handles missed runs. The default is [RunNewest].
+func WithMisfirePolicy(p MisfirePolicy) Option {
+	return option(func(cfg config) config {
+		cfg.policy = p
+		if p == SkipMissed {
+			cfg.misfire = false
+		}
+		return cfg
+	})
+}
+
+// checkPolicy returns an error if the policy contradicts other options.
+func (c config) checkPolicy() error {
+	switch {
+	case c.policy > SkipMissed:
+		return fmt.Errorf("misfire policy %d: want job.RunNewest, job.RunAll or job.SkipMissed", c.policy)
+	case c.policy == RunAll && !c.misfire:
+		return fmt.Errorf("misfire policy %q: WithoutMisfire drops runs; use one of them", c.policy)
+	case c.policy == RunAll && !c.claims:
+		return fmt.Errorf("misfire policy %q: without claims missed runs are unknown", c.policy)
+	}
+	return nil
+}
+
+// startDeadline returns how long after its trigger time a run may still start.
+func (j *Job) startDeadline() time.Duration {
+	switch {
+	case !j.cfg.claims: // without claims, a process cannot know whether the run was started
+		return min(j.cfg.deadline, lateAfter)
+	case j.cfg.policy == SkipMissed:
+		return min(j.cfg.deadline, skipAfter)
+	}
+	return j.cfg.deadline
+}
+
+// nextOwed returns the trigger time for which to start a shard. This is the newest one. With
+// [RunAll] it is the first one after the newest started run that can still start.
+func (j *Job) nextOwed(started, newest time.Time) time.Time {
+	if j.cfg.policy != RunAll || !started.Before(newest) {
+		return newest
+	}
+	earliest := j.cfg.now().Add(-j.startDeadline())
+	if at := j.triggerAfter(later(started, earliest.Add(-1))); !at.IsZero() && at.Before(newest) {
+		return at
+	}
+	return newest
+}
+
+// triggerAfter returns the first trigger time after t, of the schedule or of a requested run.
+func (j *Job) triggerAfter(t time.Time) time.Time {
+	next := j.schedule.Next(t)
+	if at := j.manual(); at.After(t) && (next.IsZero() || at.Before(next)) {
+		return at
+	}
+	return next
+}
+
+// missed contains the trigger times between two others for which a shard was not started.
+type missed struct {
+	after, before time.Time
+	count         int64
+	first, last   time.Time
+}
+
+// missedBetween returns the trigger times between after and before, excluding both. It caches the
+// result, because all shards ask for the same times after an outage.
+func (j *Job) missedBetween(after, before time.Time) missed {
+	j.mu.Lock()
+	m := j.missed
+	j.mu.Unlock()
+	if m.after.Equal(after) && m.before.Equal(before) {
+		return m
+	}
+	m = missed{after: after, before: before}
+	for at := j.triggerAfter(after); !at.IsZero() && at.Before(before) && m.count < mostMissed; at = j.triggerAfter(at) {
+		if m.count == 0 {
+			m.first = at
+		}
+		m.count++
+		m.last = at
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.missed = m
+	return m
+}
+
+// countMissed counts and logs the trigger times between after and before, excluding both, whose
+// runs were dropped. It does nothing without claims, which would show the started runs.
+func (j *Job) countMissed(it *item, after, before time.Time) {
+	if !j.cfg.claims || !after.Before(before) {
+		return
+	}
+	m := j.missedBetween(after, before)
+	if m.count == 0 {
+		return
+	}
+	j.mu.Lock()
+	j.counts.Missed += m.count
+	j.mu.Unlock()
+	j.log.Warn("bluegreen: runs were dropped: they could not start in time", "item", it.number, "runs", m.count,
+		"first", m.first, "last", m.last, "policy", j.cfg.policy.String())
+}
