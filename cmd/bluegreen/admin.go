@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"runtime/debug"
 	"slices"
 	"time"
@@ -10,17 +11,22 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/lines"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
 func (a *app) lintCommand() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "lint [FILE]", Short: "Look for what is not as it should be in documents and processes",
-		Long: `Lint looks at all documents and processes: documents that cannot be read or were
-edited elsewhere, claims without a channel, services in two channels, processes that
-are behind, drained colours that have started work, messages that go by the colours of
-another channel, lines whose rules cannot be meant. It exits 7 if there is a problem.
-With a file it judges that without Nacos: a release's plan, or a channel's document.`,
+		Use: "lint [FILE]", Short: "Check documents and processes, or a file, for problems",
+		Long: `Lint checks all documents and processes. It finds documents that cannot be read or were
+edited by hand, services that belong to two channels, processes that do not follow the
+rules, drained colours that have started work, messages routed by the colours of another
+channel, version sets with wrong rules, and releases that no process runs. It exits 7 if
+there is a problem.
+
+With a file, lint checks that file without Nacos and names the type that it recognized: a
+release plan, gray rules, conditions of a lane, a document, a list of ids, tokens, traces
+or recorded requests.`,
 		Args: upTo(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
@@ -30,10 +36,11 @@ With a file it judges that without Nacos: a release's plan, or a channel's docum
 				file = args[0]
 			}
 			if file != "" {
-				found, err := lintFile(file)
+				kind, found, err := lintFile(file)
 				if err != nil {
 					return err
 				}
+				a.sayKind(file, kind)
 				return a.findings(found)
 			}
 			return a.withStore(cmd.Context(), func(s *store.Store, c *Connection) error {
@@ -45,7 +52,7 @@ With a file it judges that without Nacos: a release's plan, or a channel's docum
 				if err != nil {
 					return err
 				}
-				reports, _ := c.Backend.Agents(cmd.Context()) // Lint has told of the error
+				reports, _ := c.Backend.Agents(cmd.Context()) // Lint has reported the error
 				messages, err := lintMessages(cmd.Context(), s)
 				if err != nil {
 					return err
@@ -54,7 +61,11 @@ With a file it judges that without Nacos: a release's plan, or a channel's docum
 				if err != nil {
 					return err
 				}
-				return a.findings(slices.Concat(found, adviseJitter(ix.Settings.Jitter(), reports), messages, versions))
+				releases, err := lintReleases(cmd.Context(), s, slices.Sorted(maps.Keys(ix.Channels)))
+				if err != nil {
+					return err
+				}
+				return a.findings(slices.Concat(found, adviseJitter(ix.Settings, reports), messages, versions, releases))
 			})
 		},
 	}
@@ -88,10 +99,10 @@ func (a *app) findings(found []store.Finding) error {
 
 func (a *app) repairCommand() *cobra.Command {
 	return a.waits.add(&cobra.Command{
-		Use: "repair CHANNEL", Short: "Publish a channel's rules above every revision that anybody has seen",
-		Long: `Repair mends a restore of an old backup, an edit at the console and a document that
-was deleted: it publishes the document, or the last good one of the history, above
-every revision that a process, the index or the history knows.`,
+		Use: "repair CHANNEL", Short: "Publish a channel's rules above every known revision",
+		Long: `Repair fixes a channel after an old backup was restored, a document was deleted or edited
+in the console. It publishes the document, or the last valid one of the history, with a
+revision above all that processes, the index and the history know.`,
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.move(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Repair(cmd.Context(), args[0]) })
@@ -102,7 +113,7 @@ every revision that a process, the index or the history knows.`,
 func (a *app) settingsCommand() *cobra.Command {
 	var jitter time.Duration
 	cmd := &cobra.Command{
-		Use: "settings", Short: "Show or set what all processes share", Args: args(),
+		Use: "settings", Short: "Show or change settings that all processes share", Args: args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.withStore(cmd.Context(), func(s *store.Store, c *Connection) error {
 				if cmd.Flags().Changed("jitter-max") {
@@ -117,19 +128,23 @@ func (a *app) settingsCommand() *cobra.Command {
 				if a.machine() {
 					return a.value(map[string]string{"jitterMax": ix.Settings.Jitter().String()})
 				}
-				a.printf("jitter-max  %s\n", ix.Settings.Jitter())
 				reports, err := c.Backend.Agents(cmd.Context())
 				if err != nil {
 					return err
 				}
-				for _, f := range adviseJitter(ix.Settings.Jitter(), reports) {
+				byRelease := ""
+				if ix.Settings.JitterMax == nil {
+					byRelease = fmt.Sprintf("  (a release sets its own by the number of processes: now %s for %d)", view.ReleaseJitter(ix.Settings, reports), len(reports))
+				}
+				a.printf("jitter-max  %s%s\n", ix.Settings.Jitter(), byRelease)
+				for _, f := range adviseJitter(ix.Settings, reports) {
 					fmt.Fprintln(a.streams.Err, f)
 				}
 				return nil
 			})
 		},
 	}
-	cmd.Flags().DurationVar(&jitter, "jitter-max", 0, "bound of the random delay before registry writes and reports")
+	cmd.Flags().DurationVar(&jitter, "jitter-max", 0, "longest random delay before registry writes and reports")
 	return cmd
 }
 

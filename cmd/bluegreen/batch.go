@@ -25,18 +25,19 @@ func (a *app) batchCommand() *cobra.Command {
 	return cmd
 }
 
-const batchHelp = `Next prints the processes of a drained colour that are to be restarted next: one of
-each service, then 2, 4, 8 … One a line: service, host, address, process id and boot id;
-with -o json also the certificate of these processes, with what each has said.
+const batchHelp = `Next prints the processes of a drained colour to restart next: first one of each service,
+then 2, 4, 8 … Each line has service, host, address, process id and boot id. With -o json
+the output includes the certificate of these processes.
 
-It exits 0 with a batch, 12 when none is left, 6 if the colour is not certified as
-drained, 4 if fewer than --alive would stay, and 3, naming who, while the batch before
-is not back: there, following the rules, with the new code. With --wait it waits for that.
+It exits 0 with a batch, 12 when no process is left, 6 if the colour is not certified as
+drained, and 4 if fewer processes than --alive would stay. It exits 3 and names the missing
+processes while the previous batch is incomplete: each process must be back, follow the
+rules and run the new code. --wait waits for that.
 
-Who was started since the colour was certified has the new code, if it reports --version,
-where that is given. --keep names a file in which the last batch is remembered. Without
-it, processes that were told to restart and are still there come again. Whoever goes on
-in place of another begins without the file.
+A process runs the new code if it started after the colour was certified and reports
+--version, if that is set. --keep names a file that stores the last batch. Without it, the
+command prints processes again until they have restarted. If another person or job takes
+over, start without the file.
 
   bluegreen batch next checkout blue --keep last.json --wait`
 
@@ -45,7 +46,7 @@ func (a *app) batchNextCommand() *cobra.Command {
 	var sizes, alive, keep string
 	var wait bool
 	cmd := &cobra.Command{
-		Use: "next CHANNEL COLOUR", Short: "Say which processes come next", Long: batchHelp,
+		Use: "next CHANNEL COLOUR", Short: "Print the processes to restart next", Long: batchHelp,
 		Args: args("CHANNEL", "COLOUR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			color, err := parseColor(args[1])
@@ -73,15 +74,15 @@ func (a *app) batchNextCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringSliceVar(&n.Services, "service", nil, "only processes of these services (default: all of the channel)")
-	f.StringVar(&sizes, "sizes", "doubling", "how many of each service: doubling, or such as 1,5,25%; the last one is that of all that follow")
-	f.StringVar(&alive, "alive", "0", "how many of each service stay at any time: a number, or a percentage, rounded down")
-	f.StringVar(&n.Version, "version", "", "what processes with the new code report as their version")
-	f.DurationVar(&n.Warm, "warm", 0, "how long they must be up before the next batch; needs --wait")
-	f.StringVar(&keep, "keep", "", "file that remembers the last batch")
-	f.BoolVar(&wait, "wait", false, "wait until the batch before is back")
-	f.DurationVar(&a.waits.timeout, "timeout", 2*time.Minute, "limit of the wait")
-	f.DurationVar(&a.waits.poll, "poll", 500*time.Millisecond, "how often processes are looked at")
-	f.StringSliceVar(&a.waits.replicas, "replicas", nil, "how many there must be: order=2,payment/blue=3 (default: as many as were certified)")
+	f.StringVar(&sizes, "sizes", "doubling", "batch sizes for each service: doubling, or a list such as 1,5,25%; the last size repeats")
+	f.StringVar(&alive, "alive", "0", "processes of each service that always stay: a number, or a percentage, rounded down")
+	f.StringVar(&n.Version, "version", "", "version that processes with the new code report")
+	f.DurationVar(&n.Warm, "warm", 0, "least uptime of a batch before the next one; needs --wait")
+	f.StringVar(&keep, "keep", "", "file that stores the last batch")
+	f.BoolVar(&wait, "wait", false, "wait until the previous batch is complete")
+	f.DurationVar(&a.waits.timeout, "timeout", 2*time.Minute, "time limit of the wait")
+	f.DurationVar(&a.waits.poll, "poll", 500*time.Millisecond, "interval between two checks of the processes")
+	f.StringSliceVar(&a.waits.replicas, "replicas", nil, "required processes: order=2,payment/blue=3 (default: as many as were certified)")
 	return cmd
 }
 
@@ -117,7 +118,7 @@ func (a *app) nextBatch(ctx context.Context, channel string, color sdk.Color, n 
 	})
 }
 
-// lastBatch reads the file of --keep; nil if there is none yet.
+// lastBatch reads the file of --keep. It returns nil if the file does not exist yet.
 func lastBatch(path, channel string, color sdk.Color) (*store.Batch, error) {
 	if path == "" {
 		return nil, nil

@@ -34,16 +34,18 @@ func TestBatchNext(t *testing.T) {
 		d.fails("batch next checkout blue --sizes 0", exitUsage, "--sizes: a batch of none")
 		d.fails("batch next checkout blue --alive many", exitUsage, "--alive", `"many"`)
 		d.fails("batch next checkout blue --warm 3s", exitUsage, "--warm needs --wait")
-		d.must("batch next checkout blue --version v1") // of before: nobody was restarted
+		d.must("batch next checkout blue --version v1") // returns a batch: the old version is v1 too, and no process has restarted
 		d.upgrade(sdk.Blue, "v1")
-		<-time.After(time.Minute) // they have reported
+		<-time.After(time.Minute) // until the new processes have reported
 		d.fails("batch next checkout blue --version v1", exitAllNew, "no process is left to restart")
 		d.fails("batch next checkout blue --version v1 -o json", exitAllNew, `"processes": []`)
 	})
 }
 
-// The script of the examples restarts one process, then two, and ends.
-func TestBatchScript(t *testing.T) {
+// The example script restarts one process, then two, and exits.
+func TestBatchScript(t *testing.T) { apart(t, testBatchScript) }
+
+func testBatchScript(t *testing.T) {
 	f := newFleet(t)
 	for range 2 {
 		f.order(sdk.Blue)
@@ -51,7 +53,7 @@ func TestBatchScript(t *testing.T) {
 	f.must("wait checkout" + fast)
 	f.must("close checkout blue" + fast)
 	dir := t.TempDir()
-	// restart.sh asks this test to do it.
+	// restart.sh creates a file for each process and waits until the test has restarted it.
 	restart := filepath.Join(dir, "restart.sh")
 	text := "#!/bin/sh\necho \"$@\" >\"$1/$6.ask\" && mv \"$1/$6.ask\" \"$1/$6.asked\"\nwhile [ -e \"$1/$6.asked\" ]; do sleep 0.05; done\n"
 	if err := os.WriteFile(restart, []byte(text), 0o700); err != nil {
@@ -66,7 +68,7 @@ func TestBatchScript(t *testing.T) {
 		code, said := f.script(dir, "1s", "batches.sh", "checkout", "blue", restart, dir)
 		done <- end{code, said}
 	}()
-	for _, want := range []int{1, 2, 0} { // 0: it has ended
+	for _, want := range []int{1, 2, 0} { // 0: the script must exit
 		var asked []string
 		for len(asked) < max(want, 1) {
 			select {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -8,9 +9,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// console runs command lines against real servers, each with the same further flags.
+// console runs command lines against real servers, each with the same additional flags.
 type console struct {
 	t     *testing.T
 	flags []string
@@ -24,7 +27,7 @@ func (c console) run(line string) (code int, stdout, stderr string) {
 	return code, out.String(), errs.String()
 }
 
-// says runs a command line that must end with the code and say the words.
+// says runs a command line and checks its exit code and output.
 func (c console) says(line string, want int, words ...string) string {
 	c.t.Helper()
 	code, out, errs := c.run(line)
@@ -39,38 +42,33 @@ func (c console) says(line string, want int, words ...string) string {
 	return out
 }
 
-// comes repeats a command line until what it ends with and says is right, for what
-// other processes have to follow first.
+// comes repeats a command line until right accepts its exit code and output. Use it if other
+// processes must follow first.
 func (c console) comes(line, what string, right func(code int, said string) bool) {
 	c.t.Helper()
-	deadline := time.After(time.Minute)
-	for {
+	eventually.NoError(c.t, what, func() error {
 		code, out, errs := c.run(line)
-		if right(code, out+errs) {
-			return
+		if !right(code, out+errs) {
+			return fmt.Errorf("exit %d: %s%s", code, out, errs)
 		}
-		select {
-		case <-time.After(50 * time.Millisecond):
-		case <-deadline:
-			c.t.Fatalf("not within a minute: %s:\n%s%s", what, out, errs)
-		}
-	}
+		return nil
+	})
 }
 
-// has is what comes waits for if that is a code and some words.
+// has returns a condition for [console.comes]: the exit code, and words in the output.
 func has(want int, words ...string) func(int, string) bool {
 	return func(code int, said string) bool {
 		return code == want && !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(said, w) })
 	}
 }
 
-// besideEnv says to a test binary which test is to be processes beside another one, and
-// with what.
+// besideEnv is the environment variable that contains the test which a test binary must run as a
+// helper process, and its arguments.
 const besideEnv = "BLUE_GREEN_TEST_BESIDE"
 
-// beside runs a test of this binary beside the present one until that ends: processes
-// are beside the test as they are beside the command, since client libraries share
-// things within a process.
+// beside runs a test of this binary in a helper process until the present test ends. Client
+// libraries share state within a process, so the services must run in another process than the
+// command, as in production.
 func beside(t *testing.T, test, with string) {
 	t.Helper()
 	cmd := exec.Command(os.Args[0], "-test.run=^"+test+"$")
@@ -84,11 +82,11 @@ func beside(t *testing.T, test, with string) {
 	}
 	t.Cleanup(func() {
 		_ = until.Close()
-		_ = cmd.Wait() // what client libraries leave behind there is not looked at
+		_ = cmd.Wait() // leaks of client libraries in the helper process are not checked
 	})
 }
 
-// role returns what a test is started with beside another one, and "" otherwise.
+// role returns the arguments of a test that runs in a helper process, and "" otherwise.
 func role(t *testing.T) string {
 	test, with, _ := strings.Cut(os.Getenv(besideEnv), " ")
 	if test != t.Name() {
@@ -97,5 +95,5 @@ func role(t *testing.T) string {
 	return with
 }
 
-// untilDone returns when the test is over that has started this process, or gone.
+// untilDone blocks until the test that has started this process is over, or its process has ended.
 func untilDone() { _, _ = io.Copy(io.Discard, os.Stdin) }

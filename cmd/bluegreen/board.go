@@ -18,20 +18,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// logLines is how many changes of a release a board shows.
+// logLines is the number of changes of a release that a board shows.
 const logLines = 5
 
 func (a *app) getCommand() *cobra.Command {
 	var watch bool
 	cmd := &cobra.Command{
 		Use: "get [CHANNEL]", Short: "Show a channel: release, rules, processes, certificates; without a name, all channels",
-		Long: `Get shows a channel as it stands: the release with its steps and what is left of the
-hold, wanted and measured shares, the processes of each colour with their versions,
-what a wait would be held by, and who said what.
+		Long: `Get shows the state of a channel: the release with its steps and the remaining hold time,
+the wanted and the measured traffic split, the processes of each colour with their
+versions, what blocks a step, and the latest commands.
 
-With --watch a terminal shows it again in place; else there is a line for each change.
-It ends with the release, with the exit code of status; without a release it goes on
-until it is interrupted.`,
+With --watch it updates the terminal in place; other outputs get one line for each change.
+It ends with the release, with the exit code of status. Without a release it runs until
+it is interrupted.`,
 		Args: upTo(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
@@ -57,20 +57,20 @@ until it is interrupted.`,
 			})
 		},
 	}
-	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "show it again after each change, until the release is over")
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "update after each change, until the release has ended")
 	return a.waits.add(cmd)
 }
 
-// watcher shows one channel again and again.
+// watcher shows the board of one channel repeatedly.
 type watcher struct {
 	*view.Watcher
 	app   *app
-	began bool // a release was seen that was not over
+	began bool // the watcher has seen a release that was not over
 }
 
-// watch shows the channel until the release is over or the context ends.
+// watch shows the channel until the release is over or ctx ends.
 func (w *watcher) watch(ctx context.Context) error {
-	w.app.pulse.stop() // it would write into the board
+	w.app.pulse.stop() // the pulse would write into the board
 	show, end := w.lines()
 	switch {
 	case w.app.machine():
@@ -89,7 +89,7 @@ func (w *watcher) watch(ctx context.Context) error {
 		}
 		if err == nil && b.Release != nil {
 			if over := b.Release.State.Over(); over && w.began {
-				return unfinished(b.Release)
+				return unfinished(b.Release, nil)
 			} else if !over {
 				w.began = true
 			}
@@ -104,10 +104,10 @@ func (w *watcher) watch(ctx context.Context) error {
 	}
 }
 
-// display shows a board, or why there is none for now.
+// display shows a board, or the error if the board could not be read.
 type display func(b *view.Board, err error) error
 
-// values writes a value per change; an error ends it.
+// values returns a display that writes one value per change and stops at an error.
 func (w *watcher) values() (display, func()) {
 	last := ""
 	return func(b *view.Board, err error) error {
@@ -115,7 +115,7 @@ func (w *watcher) values() (display, func()) {
 			return err
 		}
 		still := *b
-		still.HoldLeft = 0 // time alone is no change
+		still.HoldLeft, still.WaitLeft = 0, 0 // time alone is not a change
 		var text bytes.Buffer
 		if err := encode(&text, formJSON, &still); err != nil || text.String() == last {
 			return err
@@ -125,13 +125,13 @@ func (w *watcher) values() (display, func()) {
 	}, func() {}
 }
 
-// lines writes a line per change, with the time.
+// lines returns a display that writes one line per change, with the time.
 func (w *watcher) lines() (display, func()) {
 	last := ""
 	return func(b *view.Board, err error) error {
 		text := ""
 		if err != nil {
-			text = "error: " + err.Error() // it may pass
+			text = "error: " + err.Error() // the error may be temporary
 		} else {
 			text = boardLine(b)
 		}
@@ -143,7 +143,7 @@ func (w *watcher) lines() (display, func()) {
 	}, func() {}
 }
 
-// What a terminal is told.
+// Escape sequences for terminals.
 const (
 	hideCursor = "\x1b[?25l"
 	showCursor = "\x1b[?25h"
@@ -152,7 +152,7 @@ const (
 	restOfAll  = "\x1b[J"
 )
 
-// screen draws the board in place.
+// screen returns a display that draws the board in place.
 func (w *watcher) screen() (display, func()) {
 	last := ""
 	w.app.printf("%s%s", hideCursor, home)
@@ -173,7 +173,7 @@ func (w *watcher) screen() (display, func()) {
 	}, func() { w.app.printf("%s", showCursor) }
 }
 
-// fit cuts a text to the size of a terminal; 0 is any size.
+// fit cuts a text to the size of a terminal; 0 means unlimited.
 func fit(text string, columns, rows int) string {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	if rows > 2 && len(lines) >= rows {
@@ -190,18 +190,21 @@ func fit(text string, columns, rows int) string {
 	return b.String()
 }
 
-// boardLine is the board in one line, without what changes with time alone.
+// boardLine returns the board in one line, without values that change with time alone.
 func boardLine(b *view.Board) string {
 	ch := b.Channel
 	parts := []string{fmt.Sprintf("%s: %s, revision %d", ch.Name, ch.State, ch.Revision)}
 	if ch.IsActive() {
 		parts = append(parts, fmt.Sprintf("blue %s %s, green %s %s", view.Percent(ch.Share, sdk.Blue), ch.Stage.Blue, view.Percent(ch.Share, sdk.Green), ch.Stage.Green))
 	}
-	parts = append(parts, fmt.Sprintf("converged %d of %d", b.Converged, len(b.Processes)+b.Others))
+	parts = append(parts, fmt.Sprintf("converged %d of %d", b.Converged, b.Expected()))
 	if rec := b.Release; rec != nil {
 		parts = append(parts, releaseLine(b, false))
 		if needsPerson(rec.State.Status) {
 			parts = append(parts, fmt.Sprintf("a person may say %s", inputs(rec.Legal())))
+		}
+		if b.Unattended != "" {
+			parts = append(parts, "problem: "+b.Unattended)
 		}
 	}
 	if len(b.Holds) > 0 {
@@ -213,7 +216,7 @@ func boardLine(b *view.Board) string {
 	return strings.Join(parts, "; ")
 }
 
-// releaseLine says how far the release is.
+// releaseLine describes the progress of a release. If left is set, it includes the remaining times.
 func releaseLine(b *view.Board, left bool) string {
 	rec := b.Release
 	text := fmt.Sprintf("%s is %s", rec.Release(), rec.State.Status)
@@ -222,6 +225,12 @@ func releaseLine(b *view.Board, left bool) string {
 	}
 	if left && b.HoldLeft > 0 {
 		text += fmt.Sprintf(", %s left", b.HoldLeft)
+	}
+	if b.WaitsFor != "" {
+		text += ", waits: " + b.WaitsFor
+		if left {
+			text += fmt.Sprintf(", %s left", b.WaitLeft)
+		}
 	}
 	if rec.State.Why != "" {
 		text += ", because " + rec.State.Why
@@ -237,11 +246,14 @@ func inputs(legal []run.Input) string {
 	return strings.Join(words, ", ")
 }
 
-// writeBoard is the board for people. All steps and all of the log are for those who can
+// writeBoard writes the board as text. If all is set, it includes all steps, for output that can
 // scroll.
 func writeBoard(out io.Writer, b *view.Board, all bool) {
 	if rec := b.Release; rec != nil {
 		fmt.Fprintf(out, "Release %s\n", releaseLine(b, true))
+		if b.Unattended != "" {
+			fmt.Fprintf(out, "problem: %s\n", b.Unattended)
+		}
 		if next := rec.Legal(); len(next) > 0 {
 			fmt.Fprintf(out, "a person may say %s\n", inputs(next))
 		}
@@ -264,8 +276,8 @@ func writeBoard(out io.Writer, b *view.Board, all bool) {
 	}
 }
 
-// writeSteps prints the steps with their marks. Unless all are wanted, a phase that
-// is not the present one is one line.
+// writeSteps prints the steps with their marks. Unless all is set, it prints each phase other than
+// the present one as one line.
 func writeSteps(out io.Writer, steps []plan.Step, at int, all bool) {
 	present := steps[min(max(at, 0), len(steps)-1)].Phase
 	var rows [][]string
@@ -304,12 +316,12 @@ func stepMark(i, at int) string {
 	return " "
 }
 
-// writeLog prints the last changes of a release: who said what, and what came of it.
+// writeLog prints the last changes of a release, with their authors and results.
 func writeLog(out io.Writer, log []run.Change) {
 	if len(log) == 0 {
 		return
 	}
-	fmt.Fprintln(out, "\nWho said what")
+	fmt.Fprintln(out, "\nCommands")
 	var rows [][]string
 	for _, c := range slices.Backward(log[max(0, len(log)-logLines):]) {
 		rows = append(rows, []string{"  " + c.At.UTC().Format(time.TimeOnly), c.By, string(c.Input), c.Step, "→ " + string(c.Status), c.Why})

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,133 +20,145 @@ deploy: {manual: true}
 ramp: {steps: [10], hold: 1m}
 `
 
-// release runs a release by its plan to the end while watch runs, and returns what
-// watch has printed and how it ended.
-func (d *desk) release(watch string, terminal func() (int, int)) (code int, printed string) {
+// watched is the exit code and the output of a command that watches a release.
+type watched struct {
+	code    int
+	printed string
+}
+
+// release runs a release to its end while three commands watch it: as lines, on a terminal and as
+// JSON.
+func (d *desk) release() (lines, screen, values watched) {
 	d.t.Helper()
 	<-time.After(time.Minute)
 	d.must("channel create checkout --services order,payment")
 	file := planFile(d.t, briefPlan)
-	applied, watched := make(chan int, 1), make(chan int, 1)
+	const poll = " --poll 1s" // each poll costs CPU time
+	applied := make(chan int, 1)
 	go func() {
-		code, _, _ := d.run("apply " + file)
+		code, _, _ := d.run("apply " + file + poll)
 		applied <- code
 	}()
 	<-time.After(5 * time.Second)
-	var out bytes.Buffer
-	go func() {
-		streams := Streams{Out: &out, Err: &bytes.Buffer{}, Connect: d.connect, Terminal: terminal}
-		watched <- Run(d.t.Context(), streams, strings.Fields(watch))
-	}()
+	var watching sync.WaitGroup
+	watch := func(w *watched, terminal func() (int, int), flags string) {
+		watching.Go(func() {
+			var out bytes.Buffer
+			streams := Streams{Out: &out, Err: &bytes.Buffer{}, Connect: d.connect, Terminal: terminal}
+			w.code = Run(d.t.Context(), streams, strings.Fields("get checkout --watch"+poll+flags))
+			w.printed = out.String()
+		})
+	}
+	watch(&lines, nil, "")
+	watch(&screen, func() (int, int) { return 100, 34 }, "")
+	watch(&values, nil, " -o json")
 	for i, color := range sdk.Colors {
 		d.until("to " + color.String() + " by hand")
 		d.until("r1 is waiting")
-		<-time.After(5 * time.Second) // in the bubble: long enough for whoever watches to see it
+		<-time.After(5 * time.Second) // long enough for the watchers to show it
 		d.upgrade(color, "v2")
 		d.must("promote checkout --note ready")
 		if i == 0 {
 			d.until("r1 is holding")
 			d.clients["boot0-v2"].Activity().Counter("checkout").Begin(sdk.Blue)
 			d.clients["boot0-v2"].Activity().Counter("checkout").End(sdk.Blue)
-			<-time.After(10 * time.Minute)
+			<-time.After(2 * time.Minute)
 		}
 	}
 	if code := <-applied; code != exitOK {
 		d.t.Errorf("apply: exit %d", code)
 	}
-	return <-watched, out.String()
+	watching.Wait()
+	return lines, screen, values
 }
 
-// Without a terminal a watch is a line per change, and ends with the release.
-func TestWatchLines(t *testing.T) {
+// A release can be watched in each format. Afterwards, get and history show it.
+func TestWatchRelease(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
-		code, got := d.release("get checkout --watch", nil)
-		if code != exitOK {
-			t.Errorf("exit %d", code)
-		}
-		for _, want := range []string{
-			"blue 10% consuming, green 90% full; converged 5 of 5; r1 is holding, step 6 of 15: share blue=1 green=9\n",
-			"r1 is waiting, step 3 of 15: deploy to blue by hand; a person may say promote, pause, abort",
-			"checkout: idle, revision ",
-			"r1 is completed\n",
-		} {
-			if !strings.Contains(got, want) {
-				t.Errorf("want %q in\n%s", want, got)
-			}
-		}
-		if n := strings.Count(got, "r1 is holding"); n > 2 {
-			t.Errorf("%d lines for one hold: time alone is no change\n%s", n, got)
-		}
-	})
-}
-
-// On a terminal the board is drawn in place, no larger than the screen.
-func TestWatchScreen(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
-		code, got := d.release("get checkout --watch", func() (int, int) { return 100, 34 })
-		if code != exitOK || !strings.HasPrefix(got, hideCursor+home) || !strings.HasSuffix(got, showCursor) {
-			t.Errorf("exit %d, %q", code, got)
-		}
-		for _, want := range []string{"Release r1 is holding, step 6 of 15: share blue=1 green=9, 30s left", "✓  1-2", "▶  6", "v2 ×2", "Who said what"} {
-			if !strings.Contains(got, want) {
-				t.Errorf("want %q", want)
-			}
-		}
-		for frame := range strings.SplitSeq(got, "\x1b[H") {
-			if n := strings.Count(frame, "\n"); n > 33 {
-				t.Errorf("%d lines on 34:\n%s", n, frame)
-			}
-			for line := range strings.Lines(frame) {
-				if n := len([]rune(strings.TrimSuffix(strings.TrimSuffix(line, "\n"), restOfLine))); n > 100 && !strings.Contains(line, "\x1b[2J") {
-					t.Errorf("%d columns on 100: %q", n, line)
-				}
-			}
-		}
-	})
-}
-
-// For programs there is a value per change, with the release in it.
-func TestWatchJSON(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
-		_, got := d.release("get checkout --watch -o json", nil)
-		dec := json.NewDecoder(strings.NewReader(got))
-		seen := map[run.Status]int{}
-		for dec.More() {
-			var b struct {
-				Converged int
-				Channel   json.RawMessage
-				Release   struct{ State run.State }
-				HoldLeft  time.Duration
-			}
-			if err := dec.Decode(&b); err != nil || len(b.Channel) == 0 {
-				t.Fatalf("%v: %s", err, got)
-			}
-			seen[b.Release.State.Status]++
-			if b.Release.State.Status == run.Holding && (b.HoldLeft <= 0 || b.HoldLeft > time.Minute) {
-				t.Errorf("%s left", b.HoldLeft)
-			}
-		}
-		if seen[run.Completed] != 1 || seen[run.Holding] == 0 {
-			t.Errorf("got %v", seen)
-		}
-	})
-}
-
-func TestGetOnce(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
-		if code, _ := d.release("get checkout --watch", nil); code != exitOK {
-			t.Fatalf("exit %d", code)
-		}
+		lines, screen, values := d.release()
+		lines.isLines(t)
+		screen.isScreen(t)
+		values.isJSON(t)
 		out := d.must("get checkout")
-		for _, want := range []string{"Release r1 is completed", "✓  15", "v2 ×2", "Who said what"} {
+		for _, want := range []string{"Release r1 is completed", "✓  15", "v2 ×2", "Commands"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("want %q in\n%s", want, out)
 			}
 		}
-		if out := d.must("get checkout -o yaml"); !strings.Contains(out, "\n  status: completed\n") && !strings.Contains(out, "status: completed") {
+		if out := d.must("get checkout -o yaml"); !strings.Contains(out, "status: completed") {
 			t.Errorf("got\n%s", out)
 		}
+		d.showsHistory()
 	})
+}
+
+// isLines checks the output without a terminal: one line per change until the release ends.
+func (w watched) isLines(t *testing.T) {
+	t.Helper()
+	if w.code != exitOK {
+		t.Errorf("exit %d", w.code)
+	}
+	for _, want := range []string{
+		"blue 10% consuming, green 90% full; converged 5 of 5; r1 is holding, step 6 of 15: share blue=1 green=9\n",
+		"r1 is waiting, step 3 of 15: deploy to blue by hand; a person may say promote, pause, abort",
+		"checkout: idle, revision ",
+		"r1 is completed\n",
+	} {
+		if !strings.Contains(w.printed, want) {
+			t.Errorf("want %q in\n%s", want, w.printed)
+		}
+	}
+	if n := strings.Count(w.printed, "r1 is holding"); n > 2 {
+		t.Errorf("%d lines for one hold: time alone is no change\n%s", n, w.printed)
+	}
+}
+
+// isScreen checks the output on a terminal: the board is drawn in place and fits the screen.
+func (w watched) isScreen(t *testing.T) {
+	t.Helper()
+	if w.code != exitOK || !strings.HasPrefix(w.printed, hideCursor+home) || !strings.HasSuffix(w.printed, showCursor) {
+		t.Errorf("exit %d, %q", w.code, w.printed)
+	}
+	for _, want := range []string{"Release r1 is holding, step 6 of 15: share blue=1 green=9, 30s left", "✓  1-2", "▶  6", "v2 ×2", "Commands"} {
+		if !strings.Contains(w.printed, want) {
+			t.Errorf("want %q", want)
+		}
+	}
+	for frame := range strings.SplitSeq(w.printed, "\x1b[H") {
+		if n := strings.Count(frame, "\n"); n > 33 {
+			t.Errorf("%d lines on 34:\n%s", n, frame)
+		}
+		for line := range strings.Lines(frame) {
+			if n := len([]rune(strings.TrimSuffix(strings.TrimSuffix(line, "\n"), restOfLine))); n > 100 && !strings.Contains(line, "\x1b[2J") {
+				t.Errorf("%d columns on 100: %q", n, line)
+			}
+		}
+	}
+}
+
+// isJSON checks the JSON output: one value per change, which contains the release.
+func (w watched) isJSON(t *testing.T) {
+	t.Helper()
+	dec := json.NewDecoder(strings.NewReader(w.printed))
+	seen := map[run.Status]int{}
+	for dec.More() {
+		var b struct {
+			Converged int
+			Channel   json.RawMessage
+			Release   struct{ State run.State }
+			HoldLeft  time.Duration
+		}
+		if err := dec.Decode(&b); err != nil || len(b.Channel) == 0 {
+			t.Fatalf("%v: %s", err, w.printed)
+		}
+		seen[b.Release.State.Status]++
+		if b.Release.State.Status == run.Holding && (b.HoldLeft <= 0 || b.HoldLeft > time.Minute) {
+			t.Errorf("%s left", b.HoldLeft)
+		}
+	}
+	if seen[run.Completed] != 1 || seen[run.Holding] == 0 {
+		t.Errorf("got %v", seen)
+	}
 }
 
 func TestFit(t *testing.T) {

@@ -20,7 +20,7 @@ func (a *app) channelCommand() *cobra.Command {
 	}
 	var services []string
 	create := &cobra.Command{
-		Use: "create CHANNEL --services A,B", Short: "Make a channel that is idle", Args: args("CHANNEL"),
+		Use: "create CHANNEL --services A,B", Short: "Create a channel", Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(services) == 0 {
 				return usagef("channel create: --services is missing")
@@ -30,10 +30,10 @@ func (a *app) channelCommand() *cobra.Command {
 			})
 		},
 	}
-	create.Flags().StringSliceVar(&services, "services", nil, "the services that are released together")
+	create.Flags().StringSliceVar(&services, "services", nil, "services that are released together")
 	cmd.AddCommand(create, a.channelSetCommand(),
 		&cobra.Command{
-			Use: "list", Short: "List the channels", Args: args(),
+			Use: "list", Short: "List all channels", Args: args(),
 			RunE: func(cmd *cobra.Command, _ []string) error { return a.list(cmd.Context()) },
 		},
 		&cobra.Command{
@@ -41,7 +41,7 @@ func (a *app) channelCommand() *cobra.Command {
 			RunE: func(cmd *cobra.Command, args []string) error { return a.document(cmd.Context(), args[0]) },
 		},
 		&cobra.Command{
-			Use: "delete CHANNEL", Short: "Delete a channel that is idle", Args: args("CHANNEL"),
+			Use: "delete CHANNEL", Short: "Delete a channel without a release", Args: args("CHANNEL"),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
 					return s.Delete(cmd.Context(), args[0])
@@ -54,21 +54,21 @@ func (a *app) channelCommand() *cobra.Command {
 func (a *app) channelSetCommand() *cobra.Command {
 	var to store.Basics
 	cmd := &cobra.Command{
-		Use: "set CHANNEL", Short: "Change a channel that is idle", Args: args("CHANNEL"),
-		Long: `Set changes which services are released together, and what becomes of a call whose
-colour has no live instance. What no flag names stays, and so do the gray rules. While a
-release runs in the channel, it is refused.`,
+		Use: "set CHANNEL", Short: "Change a channel without a release", Args: args("CHANNEL"),
+		Long: `Set changes the services that are released together, and what happens to a call whose
+colour has no live instance. Fields without a flag keep their values, and so do the gray
+rules. The command is refused while a release runs in the channel.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(to.Services) == 0 && to.WhenEmpty == "" {
-				return usagef("channel set: what? (--services, --when-empty)")
+				return usagef("channel set: nothing to change: set --services or --when-empty")
 			}
 			return a.move(cmd.Context(), func(s *store.Store) (store.Doc, error) {
 				return s.Configure(cmd.Context(), args[0], to)
 			})
 		},
 	}
-	cmd.Flags().StringSliceVar(&to.Services, "services", nil, "all services that are released together")
-	cmd.Flags().StringVar((*string)(&to.WhenEmpty), "when-empty", "", "other: such a call goes to the other colour; fail: it fails")
+	cmd.Flags().StringSliceVar(&to.Services, "services", nil, "services that are released together")
+	cmd.Flags().StringVar((*string)(&to.WhenEmpty), "when-empty", "", "calls without a live instance of their colour: other sends them to the other colour, fail rejects them")
 	return cmd
 }
 
@@ -86,7 +86,7 @@ func (a *app) document(ctx context.Context, channel string) error {
 	})
 }
 
-// list prints all channels; one that cannot be read is a line too.
+// list prints all channels. For a channel that cannot be read, it prints the error.
 func (a *app) list(ctx context.Context) error {
 	return a.withStore(ctx, func(s *store.Store, _ *Connection) error {
 		names, err := s.Channels(ctx)

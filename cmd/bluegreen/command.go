@@ -6,61 +6,33 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Streams is where a command writes: results to Out, progress and errors to Err.
+// Streams contains the outputs of a command: results go to Out, progress and errors to Err.
 type Streams struct {
 	Out, Err io.Writer
-	// Terminal returns the size of the terminal that Out is, 0 where it is not known;
-	// nil: Out is none.
+	// Terminal returns the size of the terminal that Out writes to, or 0 if the size is unknown. It
+	// is nil if Out is not a terminal.
 	Terminal func() (columns, rows int)
-	// Connect replaces the connection to Nacos; it is for tests.
+	// Connect replaces the connection to Nacos, for tests.
 	Connect func(ctx context.Context, t Target) (*Connection, error)
 }
 
-const longHelp = `bluegreen moves the channels of blue-green releases: it publishes their rules in
-Nacos one safe step at a time and waits until every process follows.
-
-A command that was interrupted or that gave up is simply called again: it goes on
-from what the channel's document says.
-
-Results go to the standard output, progress and errors to the standard error.
-With -o json or yaml the output is one value (with --watch: one per change), also
-when the command fails: {"error": "…", "exit": 3, "holds": […]}.
-
-Environment (flags win; the processes of the release read the same variables):
-  BLUE_GREEN_NACOS_ADDR          host:port[,host:port]; or _ENDPOINT of an address server
-  BLUE_GREEN_NACOS_NAMESPACE     namespace id
-  BLUE_GREEN_NACOS_GROUP         group of rules and reports
-  BLUE_GREEN_NACOS_USERNAME      user, with _PASSWORD
-  BLUE_GREEN_NACOS_ACCESS_KEY    access key, with _SECRET_KEY
-  BLUE_GREEN_NACOS_TLS           true or false, with _TLS_CA, _TLS_CERT, _TLS_KEY, _TLS_INSECURE
-  BLUE_GREEN_NACOS_SCHEME        of the HTTP port: http or https
-  BLUE_GREEN_NACOS_CONTEXT_PATH  of the HTTP port
-  BLUE_GREEN_NACOS_TIMEOUT       of one request, such as 3s
-  BLUE_GREEN_NACOS_CACHE_DIR     for files of the client; _LOG_DIR for its log
-  BLUE_GREEN_ROCKETMQ_NAMESRV    host:port[,host:port] of RocketMQ's name servers; or NAMESRV_ADDR
-  BLUE_GREEN_ROCKETMQ_ACCESS_KEY access key there, with _SECRET_KEY
-  BLUE_GREEN_AUTHOR              who publishes
-  BLUE_GREEN_ON_PUBLISH          shell command to run after each publish`
-
-// usageError is a command line that makes no sense.
+// usageError reports an invalid command line.
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
 func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 
-// Run runs one command line and returns its exit code.
+// Run executes one command line and returns its exit code.
 func Run(ctx context.Context, streams Streams, args []string) int {
 	a := &app{streams: streams}
 	cmd := newCommand(a)
@@ -87,19 +59,17 @@ func Run(ctx context.Context, streams Streams, args []string) int {
 		}
 		return code
 	}
-	if code != exitLint && code != exitAllNew {
-		fmt.Fprintln(streams.Err, "error:", err)
-	}
+	writeError(streams.Err, err, code)
 	if code == exitUsage {
 		fmt.Fprintln(streams.Err, "see bluegreen --help")
 	}
 	return code
 }
 
-// NewCommand returns the root command, for those who embed it.
+// NewCommand returns the root command, for programs that embed it.
 func NewCommand(streams Streams) *cobra.Command { return newCommand(&app{streams: streams}) }
 
-// app is what the commands of one run share.
+// app is the state that the commands of one run share.
 type app struct {
 	streams Streams
 	target  targetFlags
@@ -109,20 +79,26 @@ type app struct {
 	waits   waitFlags
 	hooks   hookFlags
 	dryRun  bool
+	outputs *outputs
 	pulse   *pulse
-	// progressEvery is how often a wait that goes on says so; 0: only what changes.
+	steps   *stepLog            // progress of a release, one line for each step; nil: all events
+	channel string              // the command's channel; "": none, or several
+	named   map[string][]string // services in the values of flags, by flag
+	// progressEvery is the time between two messages of a wait that continues; 0: only messages
+	// about changes.
 	progressEvery time.Duration
 }
 
 func newCommand(a *app) *cobra.Command {
-	var mu sync.Mutex
-	a.streams.Out, a.streams.Err = locked{&mu, a.streams.Out}, locked{&mu, a.streams.Err}
+	a.outputs = &outputs{terminal: a.streams.Out, size: a.streams.Terminal}
+	a.streams.Out, a.streams.Err = stream{a.outputs, a.streams.Out}, stream{a.outputs, a.streams.Err}
 	root := &cobra.Command{
-		Use: "bluegreen", Short: "Move blue-green releases", Long: longHelp + "\n\nExit codes:\n" + exitHelp(),
+		Use: "bluegreen", Short: "Move blue-green releases", Long: longHelp,
 		SilenceErrors: true, SilenceUsage: true,
 		Args: only,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-		PersistentPreRunE: func(*cobra.Command, []string) error {
+		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
+			a.remember(cmd, args)
 			return oneOf("-o", a.output, forms)
 		},
 	}
@@ -133,28 +109,20 @@ func newCommand(a *app) *cobra.Command {
 	a.target.flags(flags)
 	a.hooks.flags(root)
 	flags.StringVarP(&a.output, "output", "o", formText, "text, json or yaml")
-	flags.StringVar(&a.by, "by", env("BLUE_GREEN_AUTHOR", store.DefaultAuthor()), "who publishes, for documents and history")
-	flags.StringVar(&a.note, "note", "", "why, for documents and history")
-	root.AddCommand(
-		a.channelCommand(), a.activateCommand(), a.openCommand(), a.shareCommand(), a.promoteCommand(), a.closeCommand(), a.batchCommand(),
-		a.planCommand(), a.simulateCommand(), a.applyCommand(), a.runCommand(), a.statusCommand(),
-		a.sayCommand("pause", run.Pause, "Let a release do nothing further"),
-		a.sayCommand("resume", run.Resume, "Let a release go on that was paused"),
-		a.sayCommand("retry", run.Retry, "Try the step again that has failed; after an abort: the deployment"),
-		a.sayCommand("give-up", run.GiveUp, "After an abort: back to the old code on both colours"),
-		a.overrideCommand(), a.abortCommand(), a.undoCommand(), a.finishCommand(), a.getCommand(), a.waitCommand(), a.agentCommand(), a.explainCommand(), a.lintCommand(), a.grayCommand(), a.laneCommand(), a.listCommand(), a.zeroCommand(), a.liftCommand(), a.passCommand(), a.lineCommand(),
-		a.repairCommand(), a.historyCommand(), a.settingsCommand(), a.checkTracesCommand(), a.metricsCommand(), a.registryCommand(), a.jobCommand(), a.mqCommand(), a.hookCommand(), a.panelCommand(), a.tokenCommand(), a.devCommand(), a.versionCommand(),
-	)
+	flags.StringVar(&a.by, "by", env("BLUE_GREEN_AUTHOR", store.DefaultAuthor()), "author of a change, for documents and history")
+	flags.StringVar(&a.note, "note", "", "reason for a change, for documents and history")
+	a.addCommands(root)
 	a.dryRunFlags(root)
 	a.complete(root)
 	completeFlags(root)
+	typedFlags(root)
 	return root
 }
 
-// env returns a variable's value, or otherwise if it is empty.
-func env(name, otherwise string) string { return cmp.Or(os.Getenv(name), otherwise) }
+// env returns the value of an environment variable, or a default if it is empty.
+func env(name, otherwise string) string { return cmp.Or(value.Getenv(name), otherwise) }
 
-// args checks the count of arguments and names what is missing.
+// args returns a check that requires the named arguments. Its error names the first missing one.
 func args(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, got []string) error {
 		switch {
@@ -167,7 +135,7 @@ func args(names ...string) cobra.PositionalArgs {
 	}
 }
 
-// oneOr is args where only the first is needed.
+// oneOr returns a check that requires the named argument and allows others, up to most in total.
 func oneOr(name string, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, got []string) error {
 		if len(got) == 0 {
@@ -177,7 +145,7 @@ func oneOr(name string, most int) cobra.PositionalArgs {
 	}
 }
 
-// upTo is args where the last ones may be missing.
+// upTo returns a check that allows up to n arguments.
 func upTo(n int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, got []string) error {
 		if len(got) > n {
@@ -188,23 +156,25 @@ func upTo(n int) cobra.PositionalArgs {
 }
 
 func parseColor(text string) (sdk.Color, error) {
-	color, err := sdk.ParseColor(text)
-	if err != nil || color == sdk.Neutral {
-		return color, usagef("%q is not a colour (blue or green)", text)
+	word, err := value.Word(text, "a colour", sdk.Blue.String(), sdk.Green.String())
+	if err != nil {
+		return sdk.Neutral, usageError{err}
 	}
-	return color, nil
+	return sdk.ParseColor(word)
 }
 
-// printf writes a result.
+// printf writes to the results.
 func (a *app) printf(format string, args ...any) { fmt.Fprintf(a.streams.Out, format, args...) }
 
-// progress writes an event.
+// progress writes an event to Err.
 func (a *app) progress(e store.Event) {
-	fmt.Fprintln(a.streams.Err, e)
+	if a.steps == nil || notable(e) {
+		fmt.Fprintln(a.streams.Err, e)
+	}
 	a.pulse.event(e)
 }
 
-// withStore connects, runs f with a store and disconnects.
+// withStore connects to Nacos, calls f with a store, and disconnects.
 func (a *app) withStore(ctx context.Context, f func(s *store.Store, c *Connection) error) error {
 	opts, err := a.waits.options(ctx, a.hooks.limit, a.streams.Err)
 	if err != nil {
@@ -218,8 +188,8 @@ func (a *app) withStore(ctx context.Context, f func(s *store.Store, c *Connectio
 	if err != nil {
 		return err
 	}
-	if a.progressEvery == 0 { // else the store says what it waits for
-		a.pulse = startPulse(a.streams.Err, "asking Nacos at "+cmp.Or(target.Nacos.Address, target.Nacos.Endpoint))
+	if a.progressEvery == 0 { // otherwise the store reports its waits
+		a.pulse = a.startPulse("asking Nacos at " + cmp.Or(target.Nacos.Address, target.Nacos.Endpoint))
 		defer a.pulse.stop()
 	}
 	c, err := connect(ctx, target)
@@ -228,6 +198,13 @@ func (a *app) withStore(ctx context.Context, f func(s *store.Store, c *Connectio
 	}
 	if c.Registry != nil {
 		opts = append(opts, store.WithRegistry(c.Registry))
+	}
+	do := f
+	f = func(s *store.Store, c *Connection) error {
+		if err := a.checkNamed(ctx, s); err != nil {
+			return err
+		}
+		return do(s, c)
 	}
 	if a.dryRun {
 		return errors.Join(a.rehearse(c, opts, f), c.close())

@@ -19,7 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// desk is an operator's desk over an estate in memory, on a fake clock.
+// desk runs the commands of an operator against services in memory, on a fake clock.
 type desk struct {
 	t       *testing.T
 	memory  *store.Memory
@@ -77,7 +77,7 @@ func (d *desk) run(line string) (code int, stdout, stderr string) {
 	return code, out.String(), errs.String()
 }
 
-// must runs a command line that works and returns its output.
+// must runs a command line that must succeed, and returns its output.
 func (d *desk) must(line string) string {
 	d.t.Helper()
 	code, stdout, stderr := d.run(line)
@@ -87,7 +87,7 @@ func (d *desk) must(line string) string {
 	return stdout
 }
 
-// fails runs a command line that must end with the code and say the words.
+// fails runs a command line and checks its exit code and output.
 func (d *desk) fails(line string, want int, words ...string) {
 	d.t.Helper()
 	code, stdout, stderr := d.run(line)
@@ -101,7 +101,7 @@ func (d *desk) fails(line string, want int, words ...string) {
 	}
 }
 
-// The release of the documentation, command by command.
+// TestRelease executes the commands of the release in the documentation.
 func TestRelease(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		<-time.After(time.Minute)
@@ -160,15 +160,17 @@ func TestGolden(t *testing.T) {
 
 var (
 	reportNumber = regexp.MustCompile(`#\d+\b`)
+	quietTime    = regexp.MustCompile(`quiet for [\d.]+m?s`)
 	clock        = regexp.MustCompile(`\d\d:\d\d:\d\d`)
 )
 
-// golden compares with a file; UPDATE_GOLDEN=1 writes it.
+// golden compares the text with a file. With UPDATE_GOLDEN=1 it writes the file.
 func golden(t *testing.T, name, got string) {
 	t.Helper()
 	path := filepath.Join("testdata", name+".golden")
 	got = reportNumber.ReplaceAllString(got, "#N") // depends on random delays
-	got = clock.ReplaceAllString(got, "hh:mm:ss")  // as do these
+	got = quietTime.ReplaceAllString(got, "quiet for Ns")
+	got = clock.ReplaceAllString(got, "hh:mm:ss") // also depend on random delays
 	if os.Getenv("UPDATE_GOLDEN") != "" {
 		if err := os.MkdirAll("testdata", 0o755); err != nil {
 			t.Fatal(err)
@@ -213,6 +215,11 @@ func TestExitCodes(t *testing.T) {
 		d.fails("channel delete checkout", exitRefused, "finish it first")
 		d.memory.RemoveAgent("boot0")
 		d.fails("close checkout blue --timeout 5s", exitHeld, "order/blue short 0 of 1")
+		if err := d.clients["boot0"].Shutdown(t.Context()); err != nil {
+			t.Error(err)
+		}
+		delete(d.clients, "boot0")
+		d.fails("share checkout blue=1 green=3 --timeout 5s", exitHeld, "order/blue", "active  blue 25% full, green 75% full\n")
 		d.memory.SetError(fmt.Errorf("no route"))
 		d.fails("get checkout", exitError, "no route")
 		d.fails("lint", exitError, "no route")
@@ -258,7 +265,7 @@ func TestJSON(t *testing.T) {
 	})
 }
 
-// What explain says is what Decide says, with what a live caller has.
+// explain returns the same decisions as the SDK, with the rules of a live caller.
 func TestExplain(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		<-time.After(time.Minute)
@@ -269,6 +276,7 @@ func TestExplain(t *testing.T) {
 			want []string
 		}{
 			{"--from order/blue --to payment --text #1~checkout:g:2", []string{"order (blue)", "blue (arrived, channel checkout"}},
+			{"--from order/Blue --to payment --text #1~checkout:g:2", []string{"order (blue)"}},
 			{"--from gateway --to payment --text #1~checkout:g:2", []string{"host:104 [boot4]", "green (carried, channel checkout, revision 2)"}},
 			{"--to stock", []string{"a new request from outside", "in no active channel", "any instance"}},
 			{"--to order", []string{"root of a request with seed 0", "(carried, channel checkout"}},
@@ -286,8 +294,12 @@ func TestExplain(t *testing.T) {
 			t.Errorf("got %s", got)
 		}
 		d.fails("explain --from nobody --to payment", exitError, `no process of "nobody"`)
+		d.fails("explain --from gatewy --to payment", exitError, `no process of "gatewy" reports; did you mean gateway?`)
+		d.colors = map[string][]sdk.Color{"paymnet": {}}
+		d.fails("explain --to paymnet", exitOK, `warning: --to: "paymnet" is in no channel and has no process yet; did you mean payment?`)
+		d.colors = nil
 		d.fails("explain", exitUsage, "name a channel")
-		// A caller that lags is explained with the rules that it has.
+		// For a caller that is behind, explain uses the rules that the caller has.
 		r := d.clients["boot4"].State()
 		d.must("share checkout 1:3")
 		d.memory.PutAgent(r)
@@ -320,7 +332,7 @@ func TestWatch(t *testing.T) {
 	})
 }
 
-// A watched certificate ends with the alarm.
+// wait --watch ends when the certificate is revoked.
 func TestWaitDrainedWatch(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		<-time.After(time.Minute)

@@ -13,12 +13,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 )
 
-// completeLimit bounds the question for the channels' names: a shell that waits for
-// Nacos is worse than one that completes nothing.
+// completeLimit is the timeout for reading names from Nacos during completion. A shell that waits
+// for Nacos is worse than one without completion.
 const completeLimit = 2 * time.Second
 
-// complete makes every command of the tree complete its arguments by the words of
-// its usage line: CHANNEL, LINE, COLOUR and FILE.
+// complete adds completion of arguments to every command of the tree. It uses the words in the
+// usage line: CHANNEL, LINE, COLOUR and FILE.
 func (a *app) complete(cmd *cobra.Command) {
 	for _, c := range cmd.Commands() {
 		a.complete(c)
@@ -45,7 +45,7 @@ func (a *app) complete(cmd *cobra.Command) {
 	}
 }
 
-// usageWords are the words in capitals of a usage line, without brackets.
+// usageWords returns the upper-case words of a usage line, without brackets.
 func usageWords(use string) []string {
 	var words []string
 	for word := range strings.FieldsSeq(use) {
@@ -64,7 +64,7 @@ func lineNames(s *store.Store, ctx context.Context) ([]string, error) { //nolint
 	return lines.New(s).Names(ctx)
 }
 
-// names asks Nacos; without an answer there are none.
+// names reads names from Nacos. It returns none if Nacos is unavailable.
 func (a *app) names(ctx context.Context, ask func(*store.Store, context.Context) ([]string, error)) []string {
 	if ctx == nil {
 		ctx = context.Background()
@@ -83,7 +83,7 @@ func (a *app) names(ctx context.Context, ask func(*store.Store, context.Context)
 	return names
 }
 
-// completeFlags names the values of flags that have few.
+// completeFlags adds completion for flags that have a fixed set of values.
 func completeFlags(root *cobra.Command) {
-	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(forms, cobra.ShellCompDirectiveNoFileComp)) // fails for unknown flags only
+	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(forms, cobra.ShellCompDirectiveNoFileComp)) // fails only for unknown flags
 }

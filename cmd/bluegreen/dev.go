@@ -13,7 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// devServers says which servers dev runs.
+// devServers configures the servers that dev runs.
 type devServers struct {
 	nacos    string // address
 	rocketmq string // address of the name server; empty: none
@@ -24,13 +24,12 @@ type devServers struct {
 func (a *app) devCommand() *cobra.Command {
 	var servers devServers
 	cmd := &cobra.Command{
-		Use: "dev", Short: "Run a Nacos and the panel in this process for trying things out, until interrupted",
-		Long: `Dev runs the built-in Nacos on loopback with the panel, and with --rocketmq the built-in
-RocketMQ: everything is in memory, there is no access control. It is for development
-and tests.
+		Use: "dev", Short: "Run Nacos and the panel in this process, for development",
+		Long: `Dev runs the built-in Nacos, the built-in RocketMQ and the panel on loopback. All data is
+in memory, and there is no access control. Use it for development and tests. It runs until it is interrupted.
 
-With --messages RocketMQ's topics, groups, messages and offsets are written to a file at
-the end, and the next run starts from it.`,
+With --messages, the topics, groups, messages and offsets of RocketMQ are saved to a file
+at the end and loaded at the next start.`,
 		Args: args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if servers.messages != "" && servers.rocketmq == "" {
@@ -41,9 +40,10 @@ the end, and the next run starts from it.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&servers.nacos, "addr", "127.0.0.1:8848", "HTTP address on loopback; gRPC is 1000 above; empty: any free ports")
-	f.StringVar(&servers.rocketmq, "rocketmq", "", "address on loopback of RocketMQ's name server, such as 127.0.0.1:9876; empty: none")
-	f.StringVar(&servers.messages, "messages", "", "file that keeps what RocketMQ has from one run to the next")
+	f.StringVar(&servers.rocketmq, "rocketmq", "127.0.0.1:0", "address on loopback of RocketMQ's name server, such as 127.0.0.1:9876; port 0: any free one; empty: no RocketMQ")
+	f.StringVar(&servers.messages, "messages", "", "file that keeps the data of RocketMQ between two runs")
 	f.StringVar(&servers.panel.listen, "panel", defaultPanel, "address of the panel; empty: none")
+	runFlag(f, &servers.panel.run)
 	return cmd
 }
 
@@ -57,7 +57,7 @@ func (a *app) dev(ctx context.Context, servers devServers) (err error) {
 	addrs := map[string]string{"http": srv.Addr(), "grpc": srv.GRPCAddr()}
 	if servers.rocketmq != "" {
 		mq, failed := rocketmq.Start(rocketmq.WithAddrs(servers.rocketmq, ""), rocketmq.WithStateFile(servers.messages))
-		if failed != nil { // not err: that is what ends add theirs to
+		if failed != nil { // not err: the deferred functions add their errors to it
 			return failed
 		}
 		defer func() { err = errors.Join(err, mq.Close()) }()
@@ -82,7 +82,8 @@ func (a *app) dev(ctx context.Context, servers devServers) (err error) {
 	return nil
 }
 
-// devPanel serves the panel of the servers, notes where, and returns what ends it.
+// devPanel serves the panel of the servers and adds its address to addrs. The returned function
+// stops it.
 func (a *app) devPanel(ctx context.Context, f panelFlags, addrs map[string]string) (end func() error, err error) {
 	target := Target{Nacos: nacos.Config{Address: addrs["http"]}, RegistryGroup: a.target.target.RegistryGroup}
 	c, err := Connect(ctx, target)

@@ -12,10 +12,11 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// runDev runs dev with some flags while test runs with the addresses that it prints, and wants it to end with a code.
+// runDev runs dev with the flags and calls test with the printed addresses. Afterwards it stops dev
+// and checks the exit code.
 func runDev(t *testing.T, flags []string, want int, test func(addrs map[string]string)) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -46,22 +47,22 @@ func TestDev(t *testing.T) {
 		if c := Run(t.Context(), Streams{Out: &out, Err: &out}, []string{"channel", "list", "--nacos", addrs["http"]}); c != exitOK {
 			t.Errorf("channel list: exit %d: %s", c, out.String())
 		}
-		if addrs["rocketmq"] != "" {
-			t.Errorf("RocketMQ runs unasked, at %s", addrs["rocketmq"])
+		for _, path := range []string{"", "/messages", "/jobs", "/explain"} {
+			res, err := http.Get(addrs["panel"] + path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			page, err := io.ReadAll(res.Body)
+			if err != nil || res.StatusCode != http.StatusOK || !strings.Contains(string(page), "bluegreen") || strings.Contains(string(page), "Not connected") {
+				t.Errorf("panel%s: %s, %v: %s", path, res.Status, err, page)
+			}
+			_ = res.Body.Close()
 		}
-		res, err := http.Get(addrs["panel"])
-		if err != nil {
-			t.Fatal(err)
-		}
-		if page, err := io.ReadAll(res.Body); err != nil || res.StatusCode != http.StatusOK || !strings.Contains(string(page), "bluegreen") {
-			t.Errorf("panel: %s, %v: %s", res.Status, err, page)
-		}
-		_ = res.Body.Close()
 		http.DefaultClient.CloseIdleConnections()
 	})
 }
 
-// TestDevKeepsMessages has a topic that is still there in the next run.
+// TestDevKeepsMessages checks that a topic still exists in the next run.
 func TestDevKeepsMessages(t *testing.T) {
 	flags := []string{"--panel=", "--rocketmq=127.0.0.1:0", "--messages=" + filepath.Join(t.TempDir(), "messages")}
 	with := func(test func(c *remoting.Cluster)) {
@@ -86,12 +87,13 @@ func TestDevKeepsMessages(t *testing.T) {
 		}
 	})
 	var out bytes.Buffer
-	if code := Run(t.Context(), Streams{Out: &out, Err: &out}, []string{"dev", "--addr=", "--messages=x"}); code != exitUsage {
+	if code := Run(t.Context(), Streams{Out: &out, Err: &out}, []string{"dev", "--addr=", "--rocketmq=", "--messages=x"}); code != exitUsage {
 		t.Errorf("a file without RocketMQ: exit %d, want %d: %s", code, exitUsage, out.String())
 	}
 }
 
-// TestDevSaysWhatItCannotKeep has a file whose folder is gone at the end.
+// TestDevSaysWhatItCannotKeep checks the exit code if the folder of the file does not exist at the
+// end.
 func TestDevSaysWhatItCannotKeep(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "gone")
 	if err := os.Mkdir(dir, 0o700); err != nil {

@@ -20,9 +20,9 @@ const (
 	cliTo   = "<!-- end of commands -->"
 )
 
-// TestReference holds docs/cli.md to the table of commands.
+// TestReference checks that docs/cli.md matches the commands.
 func TestReference(t *testing.T) {
-	for _, name := range []string{"BLUE_GREEN_AUTHOR", "BLUE_GREEN_ON_PUBLISH", "BLUE_GREEN_ROCKETMQ_NAMESRV", "NAMESRV_ADDR", "BLUE_GREEN_ROCKETMQ_ACCESS_KEY"} { // they are defaults of flags
+	for _, name := range []string{"BLUE_GREEN_AUTHOR", "BLUE_GREEN_ON_PUBLISH", "BLUE_GREEN_ROCKETMQ_NAMESRV", "NAMESRV_ADDR", "BLUE_GREEN_ROCKETMQ_ACCESS_KEY"} { // these are defaults of flags
 		t.Setenv(name, "")
 	}
 	root := NewCommand(Streams{Out: &bytes.Buffer{}, Err: &bytes.Buffer{}})
@@ -57,7 +57,7 @@ func exitTable() string {
 	return b.String() + "\n"
 }
 
-// waits are the flags of all commands that wait, which the reference lists once.
+// waits returns the flags of all commands that wait. The reference lists them only once.
 func waits() *pflag.FlagSet { return new(waitFlags).add(&cobra.Command{}).Flags() }
 
 func waitTable(root *cobra.Command) string {
@@ -91,7 +91,7 @@ func reference(cmd *cobra.Command) string {
 	return b.String()
 }
 
-// describe is the usage line with what the command does.
+// describe returns the usage line and the description of a command.
 func describe(c *cobra.Command) string {
 	use := "`" + strings.TrimSuffix(c.UseLine(), " [flags]") + "`: "
 	text := c.Short
@@ -110,7 +110,7 @@ func describe(c *cobra.Command) string {
 	return out
 }
 
-// flagTable lists flags but those in except.
+// flagTable lists the flags that are not in except.
 func flagTable(flags, except *pflag.FlagSet) string {
 	var b strings.Builder
 	flags.VisitAll(func(f *pflag.Flag) {

@@ -15,7 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// writing are the commands that publish documents, and so have --dry-run.
+// writing lists the commands that publish documents. They have the flag --dry-run.
 var writing = map[string]bool{
 	"channel create": true, "channel set": true, "channel delete": true, "activate": true, "open": true, "share": true, "promote": true, "close": true,
 	"abort": true, "undo": true, "finish": true, "repair": true, "settings": true, "override": true, "apply": true,
@@ -26,24 +26,24 @@ var writing = map[string]bool{
 	"job run": true, "job hold": true, "job release": true, "mq prepare": true, "mq commit": true, "mq rekey": true, "mq retire": true, "mq lanes": true,
 }
 
-// dryRunFlags gives the flag to all commands that write.
+// dryRunFlags adds the flag to all commands that write.
 func (a *app) dryRunFlags(root *cobra.Command) {
 	for _, c := range root.Commands() {
 		if a.dryRunFlags(c); writing[strings.TrimPrefix(c.CommandPath(), "bluegreen ")] {
-			c.Flags().BoolVar(&a.dryRun, "dry-run", false, "write nothing: show what would be written, as if every process followed at once")
+			c.Flags().BoolVar(&a.dryRun, "dry-run", false, "publish nothing: show what would be published if every process converged at once")
 		}
 	}
 }
 
-// Write is a document that would be written.
+// Write is a document that a dry run would have written.
 type Write struct {
 	DataID string `json:"dataId"`
 	Before string `json:"before"`
 	After  string `json:"after"`
 }
 
-// rehearsal is a backend whose writes stay in memory and whose processes follow at
-// once. It may be used concurrently.
+// rehearsal is a backend for dry runs. It keeps writes in memory, and reports that the processes
+// follow them at once. It is safe for concurrent use.
 type rehearsal struct {
 	store.Backend
 
@@ -79,8 +79,8 @@ func (r *rehearsal) Publish(ctx context.Context, dataID, content, old string) er
 	return nil
 }
 
-// Agents implements [store.Backend]: the processes that are there, as they will
-// report once they follow.
+// Agents implements [store.Backend]. It returns the reports of the live processes as if they
+// already followed the written documents.
 func (r *rehearsal) Agents(ctx context.Context) ([]sdk.Report, error) {
 	reports, err := r.Backend.Agents(ctx)
 	if err != nil {
@@ -101,7 +101,7 @@ func (r *rehearsal) Agents(ctx context.Context) ([]sdk.Report, error) {
 		}
 		ch, err := sdk.ParseChannel(text)
 		if err != nil {
-			continue // whoever reads the channel tells of it
+			continue // the command that reads the channel reports the error
 		}
 		for i := range reports {
 			follow(&reports[i], ch, text, ix.Revision)
@@ -123,14 +123,14 @@ func follow(rep *sdk.Report, ch *sdk.Channel, text string, index int64) {
 	rep.Channels = channels
 }
 
-// rehearse runs f over a rehearsal and shows what it has written.
+// rehearse calls f with a rehearsal and prints the documents that f would write.
 func (a *app) rehearse(c *Connection, opts []store.Option, f func(s *store.Store, c *Connection) error) error {
 	r := &rehearsal{Backend: c.Backend, docs: map[string]string{}}
 	out := a.streams.Out
-	a.streams.Out = io.Discard // what it would say of what it has not done
+	a.streams.Out = io.Discard // discard messages about work that was not done
 	opts = append(opts,
 		store.WithAuthor(a.by), store.WithNote(a.note), store.WithObserver(a.rehearsed),
-		// What holds a wait now is told, and taken for passed.
+		// Report each wait that would block now, and continue as if it had passed.
 		store.WithForce(true), store.WithTimeout(time.Millisecond), store.WithPoll(time.Millisecond),
 		store.WithSettle(0), store.WithQuiet(0), store.WithLinger(0), store.WithAbortLimit(time.Second),
 	)
@@ -151,8 +151,8 @@ func (a *app) rehearse(c *Connection, opts []store.Option, f func(s *store.Store
 	return err
 }
 
-// String shows a write to people. The history is the documents once more, so it is
-// only named.
+// String returns the change of the document as text. It returns "" for the history, which only
+// repeats the documents.
 func (w Write) String() string {
 	if strings.HasPrefix(w.DataID, store.HistoryPrefix) {
 		return ""
@@ -160,7 +160,8 @@ func (w Write) String() string {
 	return "would write " + w.DataID + "\n" + view.Compare(w.Before, w.After) + "\n"
 }
 
-// rehearsed tells of events that say something about what is.
+// rehearsed reports the events that describe the present state: warnings, and waits that would
+// block now.
 func (a *app) rehearsed(e store.Event) {
 	switch e := e.(type) {
 	case store.Warned:

@@ -11,7 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A dry run shows every document that the command would write, and writes none.
+// A dry run shows every document that the command would write, but writes none.
 func TestDryRun(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		<-time.After(time.Minute)
@@ -63,7 +63,7 @@ func TestDryRun(t *testing.T) {
 	})
 }
 
-// documents are those that exist.
+// documents returns the contents of the documents that the commands write.
 func (d *desk) documents() map[string]string {
 	d.t.Helper()
 	docs := map[string]string{}
@@ -102,29 +102,26 @@ func TestDryRunTells(t *testing.T) {
 	})
 }
 
-func TestHistory(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
-		if code, _ := d.release("get checkout --watch", nil); code != exitOK {
-			t.Fatalf("exit %d", code)
+// showsHistory checks the history of a completed release.
+func (d *desk) showsHistory() {
+	d.t.Helper()
+	out := d.must("history checkout")
+	for _, want := range []string{"release r1\n", "ann@desk", "promote", "deploy to blue by hand", "ready"} {
+		if !strings.Contains(out, want) {
+			d.t.Errorf("want %q in\n%s", want, out)
 		}
-		out := d.must("history checkout")
-		for _, want := range []string{"release r1\n", "ann@desk", "promote", "deploy to blue by hand", "ready"} {
-			if !strings.Contains(out, want) {
-				t.Errorf("want %q in\n%s", want, out)
-			}
-		}
-		if out := d.must("history checkout --diff"); !strings.Contains(out, "- state: idle\n+ state: active") {
-			t.Errorf("got\n%s", out)
-		}
-		if out := d.must("history checkout --revision 2 --diff"); strings.Count(out, "revision 2 ") != 1 || strings.Contains(out, "revision 3 ") {
-			t.Errorf("got\n%s", out)
-		}
-		var all []view.Audited
-		if err := json.Unmarshal([]byte(d.must("history checkout --diff -o json")), &all); err != nil || len(all) < 10 || all[1].Before != all[0].Document {
-			t.Errorf("got %d entries, %v", len(all), err)
-		}
-		d.fails("history checkout --revision 999", exitError, "revision 999 is not in the history")
-		d.fails("undo checkout --to-revision 3", exitRefused, "activate one instead")
-		d.fails("undo checkout --to-revision -1", exitUsage, "--to-revision -1")
-	})
+	}
+	if out := d.must("history checkout --diff"); !strings.Contains(out, "- state: idle\n+ state: active") {
+		d.t.Errorf("got\n%s", out)
+	}
+	if out := d.must("history checkout --revision 2 --diff"); strings.Count(out, "revision 2 ") != 1 || strings.Contains(out, "revision 3 ") {
+		d.t.Errorf("got\n%s", out)
+	}
+	var all []view.Audited
+	if err := json.Unmarshal([]byte(d.must("history checkout --diff -o json")), &all); err != nil || len(all) < 10 || all[1].Before != all[0].Document {
+		d.t.Errorf("got %d entries, %v", len(all), err)
+	}
+	d.fails("history checkout --revision 999", exitError, "revision 999 is not in the history")
+	d.fails("undo checkout --to-revision 3", exitRefused, "activate one instead")
+	d.fails("undo checkout --to-revision -1", exitUsage, "--to-revision -1")
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
@@ -10,7 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The exit codes. What they mean to users is in exitCodes.
+// The exit codes. exitCodes describes them for users.
 const (
 	exitOK       = 0
 	exitError    = 1
@@ -27,21 +28,21 @@ const (
 	exitAllNew   = 12
 )
 
-// exitCodes is what the help and docs/cli.md say of them, by code.
+// exitCodes contains the descriptions in the help and in docs/cli.md, by code.
 var exitCodes = []string{
 	exitOK:       "done; `status`: the release is completed",
 	exitError:    "error: Nacos does not answer, a document cannot be read …",
 	exitUsage:    "wrong usage",
-	exitHeld:     "a wait exceeded its limit; the output names who holds it",
+	exitHeld:     "a wait exceeded its limit; the output names what blocks it",
 	exitRefused:  "a rule forbids the step; nothing was published",
-	exitConflict: "somebody else has published in between; look, and call again",
-	exitDrained:  "not drained, or the certificate was revoked",
+	exitConflict: "another change was published at the same time; check it and run the command again",
+	exitDrained:  "the colour is not drained, or its certificate was revoked",
 	exitLint:     "lint or check-traces has found a problem",
-	exitHook:     "done, but the command of --on-publish failed",
-	exitGoesOn:   "the release is not over: it goes on by itself",
-	exitPerson:   "the release is not over: a person has to say something (it waits, is paused, has failed or was aborted)",
+	exitHook:     "done, but the command of --on-publish has failed",
+	exitGoesOn:   "the release is running",
+	exitPerson:   "the release needs a person: it waits, is paused, has failed or was aborted, or no process runs it",
 	exitGivenUp:  "the release was given up: all processes have the old code",
-	exitAllNew:   "`batch next`: no process is left to restart",
+	exitAllNew:   "`batch next`: all processes have restarted",
 }
 
 func exitHelp() string {
@@ -52,23 +53,32 @@ func exitHelp() string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// errFound ends a check that has found a problem; it was printed already.
+// errFound ends a check that has found problems. They are already printed.
 var errFound = errors.New("the check has found problems")
 
-// What ends a command about a release that is not completed; the release was
-// printed already.
+// Errors that end a command about a release that is not completed. The release is already printed.
 var (
 	errGoesOn  = errors.New("the release is not over")
 	errPerson  = errors.New("the release waits for a person")
 	errGivenUp = errors.New("the release was given up")
 )
 
-// errAllNew ends the batches of a colour.
+// outcome is an error that stands for the state of a release and sets the exit code. The state is
+// already printed.
+type outcome struct{ error }
+
+func (o outcome) Unwrap() error { return o.error }
+
+// errAllNew reports that all processes of a colour have the new code.
 var errAllNew = errors.New("no process is left to restart")
 
-// unfinished is nil for a release that is completed.
-func unfinished(rec *run.Record) error {
+// unfinished returns nil if the release is completed. Otherwise the error stands for its state.
+// attended must be nil if a process runs the release.
+func unfinished(rec *run.Record, attended error) error {
 	reason := errGoesOn
+	if attended != nil {
+		reason = errPerson
+	}
 	switch status := rec.State.Status; {
 	case status == run.Completed:
 		return nil
@@ -77,15 +87,29 @@ func unfinished(rec *run.Record) error {
 	case needsPerson(status):
 		reason = errPerson
 	}
-	return fmt.Errorf("%s: %w: it is %s", rec.Channel, reason, rec.State.Status)
+	return outcome{fmt.Errorf("%s: %w: it is %s", rec.Channel, reason, rec.State.Status)}
 }
 
-// needsPerson reports whether nothing happens until somebody says something.
+// needsPerson reports whether a release waits for an operator.
 func needsPerson(s run.Status) bool {
 	return s == run.Waiting || s == run.Paused || s == run.Failed || s == run.Aborted
 }
 
-// wroteResult reports whether a command that ends so has printed its result.
+// writeError prints the reason for an exit code other than 0. A release that is in progress or
+// waits for an operator is a result, not an error.
+func writeError(out io.Writer, err error, code int) {
+	switch code {
+	case exitLint, exitAllNew: // the result contains it
+	case exitGoesOn, exitPerson, exitGivenUp:
+		if _, printed := errors.AsType[outcome](err); !printed {
+			fmt.Fprintln(out, err)
+		}
+	default:
+		fmt.Fprintln(out, "error:", err)
+	}
+}
+
+// wroteResult reports whether a command with this exit code has printed its result.
 func wroteResult(code int) bool {
 	switch code {
 	case exitLint, exitHook, exitGoesOn, exitPerson, exitGivenUp, exitAllNew:

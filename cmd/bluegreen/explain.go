@@ -12,6 +12,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webregistry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -22,15 +24,15 @@ func (a *app) explainCommand() *cobra.Command {
 	var given []string
 	var at string
 	cmd := &cobra.Command{
-		Use: "explain [CHANNEL]", Short: "Explain where a call goes, by the functions that processes use",
-		Long: `Explain prints the four inputs of routing and the decision that they lead to:
-the decisions that the request carries, the service that it calls, the instances
-that callers see, and the active channels as the caller has them.
+		Use: "explain [CHANNEL]", Short: "Explain how a call is routed",
+		Long: `Explain prints the inputs of routing and the resulting decision: the decisions that the
+request carries, the called service, its instances as callers see them, and the active
+channels as the caller knows them. It calls the functions that processes use.
 
---from names a service, service/colour or a boot id: the rules are then taken at the
-revisions that this live process reports. Without it, a new request from outside is
-explained. --to names the callee; without it, every service of CHANNEL is explained.
-With --attribute, each condition of the entry rules is shown with the value that it sees.`,
+--from names the caller: a service, a service/colour or a boot id. The command then uses
+the revisions that this process reports. Without --from, it explains a new request from
+outside. --to names the called service; without --to, it explains all services of CHANNEL.
+With --attribute, it shows each condition of the entry rules with the value it reads.`,
 		Args: upTo(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
@@ -39,6 +41,7 @@ With --attribute, each condition of the entry rules is shown with the value that
 			if q.Channel == "" && q.To == "" {
 				return usagef("explain: name a channel or --to SERVICE")
 			}
+			q.From, q.To = strings.TrimSpace(q.From), strings.TrimSpace(q.To)
 			var err error
 			if q.Request, err = requestOf(given, at); err != nil {
 				return err
@@ -52,6 +55,9 @@ With --attribute, each condition of the entry rules is shown with the value that
 				if err != nil {
 					return err
 				}
+				if q.To != "" && len(all[0].Instances) == 0 {
+					a.warnUnknown(cmd.Context(), s, "--to", q.To)
+				}
 				if a.machine() {
 					return a.value(all)
 				}
@@ -64,20 +70,20 @@ With --attribute, each condition of the entry rules is shown with the value that
 	}
 	f := cmd.Flags()
 	f.StringVar(&q.From, "from", "", "the caller: service, service/colour or boot id")
-	f.StringVar(&q.To, "to", "", "the service that is called")
-	f.StringVar(&q.Text, "text", "", "what the request carries, such as #4711~checkout:b:17")
-	f.StringVar(&q.Lane, "lane", "", "the lane that the request is in")
-	f.Uint32Var(&seed, "seed", 0, "the seed of a request that carries none")
-	f.StringArrayVar(&given, "attribute", nil, "what the request has: name=value; may be repeated")
-	f.StringVar(&at, "at", "", "when the request begins, as in RFC 3339 (default now)")
+	f.StringVar(&q.To, "to", "", "the called service")
+	f.StringVar(&q.Text, "text", "", "decisions that the request carries, such as #4711~checkout:b:17")
+	f.StringVar(&q.Lane, "lane", "", "lane of the request")
+	f.Uint32Var(&seed, "seed", 0, "seed for a request that carries none")
+	f.StringArrayVar(&given, "attribute", nil, "attribute of the request: name=value; repeatable")
+	f.StringVar(&at, "at", "", "start time of the request, as in RFC 3339 (default now)")
 	return cmd
 }
 
-// requestOf is a request that has what is given, name=value, at a time.
+// requestOf returns a request with the given attributes, each as name=value, that begins at a time.
 func requestOf(given []string, at string) (r sdk.Request, err error) {
 	r.Now = time.Now
 	if at != "" {
-		t, err := moment(at)
+		t, err := value.Time(at)
 		if err != nil {
 			return r, usagef("--at %w", err)
 		}
@@ -87,14 +93,13 @@ func requestOf(given []string, at string) (r sdk.Request, err error) {
 	return r, err
 }
 
-// explainer answers by what is connected.
+// explainer returns an explainer that uses the connected servers.
 func explainer(s *store.Store, c *Connection) *view.Explainer {
-	return &view.Explainer{Store: s, Instances: c.Instances, Parse: func(text string) (sdk.Seed, bool, []sdk.Decision, error) {
-		return tracing.Parse(text, nil)
-	}}
+	return webregistry.Explainer(s, c.Instances)
 }
 
-// explanationText prints an explanation; a later one of a list leaves out what is the same.
+// explanationText returns an explanation as text. If later is set, it omits the parts that are the
+// same for the whole list.
 func explanationText(e *view.Explanation, later bool) string {
 	var b strings.Builder
 	if later {
@@ -188,7 +193,7 @@ func activeText(e *view.Explanation) string {
 	return strings.Join(parts, "; ")
 }
 
-// laneText is the decision for a request in a lane.
+// laneText describes the decision for a request in a lane.
 func laneText(e *view.Explanation) string {
 	text := "instances of lane " + e.Lane.Serving
 	if e.Lane.Serving == "" {

@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
-	"regexp"
 	"strings"
 	"time"
 
@@ -13,31 +11,31 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/mq/handover"
 )
 
-// lookLimit bounds the look at Nacos of commands that can do without.
+// lookLimit is the timeout for reading from Nacos in commands that also work without it.
 const lookLimit = 5 * time.Second
 
-// foreseen is the result of plan for programs.
+// foreseen is the result of plan in JSON and YAML.
 type foreseen struct {
 	Plan     *plan.Plan          `json:"plan"`
 	Steps    []plan.Step         `json:"steps"`
 	Forecast *foresight.Forecast `json:"forecast"`
-	Unknown  string              `json:"unknown,omitempty"` // why the estate was not looked at
+	Unknown  string              `json:"unknown,omitempty"` // why the processes were not read
 }
 
 func (a *app) planCommand() *cobra.Command {
 	offline, only := false, ""
 	cmd := &cobra.Command{
-		Use: "plan FILE", Short: "Show what a plan does, step by step, how long at least, and what may go wrong",
-		Long: `Plan reads a release's plan and says what apply would do: the steps, how long they
-take at least, where a person is waited for, and what may go wrong. It looks at the
-channel and its processes; without Nacos, or with --offline, it judges the file alone.
-Nothing is changed.`,
+		Use: "plan FILE", Short: "Show the steps of a plan, their shortest duration, and risks",
+		Long: `Plan shows what apply would do: the steps, their shortest duration, where a person must
+decide, and the risks. It reads the channel and its processes; without Nacos, or with
+--offline, it reads the file alone. It changes nothing.`,
 		Args: args("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, p, err := readPlan(args[0])
+			text, p, err := a.readPlan(args[0])
 			if err != nil {
 				return err
 			}
@@ -66,16 +64,17 @@ Nothing is changed.`,
 		},
 	}
 	stageFlag(cmd, &only, "show this stage of the plan only")
-	cmd.Flags().BoolVar(&offline, "offline", false, "judge the file alone")
+	cmd.Flags().BoolVar(&offline, "offline", false, "read the file alone")
 	return cmd
 }
 
-// foresee says what a release will do.
+// foresee returns the forecast for a release.
 func (a *app) foresee(ctx context.Context, p *plan.Plan, offline bool) (foreseen, error) {
-	e, unknown := foresight.Estate{Jitter: sdk.DefaultJitter, Now: time.Now()}, "--offline"
+	e, unknown := foresight.Estate{Now: time.Now()}, "--offline"
+	var waits []handover.Uneven
 	if !offline {
 		unknown = ""
-		if err := a.lookAt(ctx, p.Channel, &e); err != nil {
+		if err := a.lookAt(ctx, p.Channel, &e, &waits); err != nil {
 			unknown = err.Error()
 		}
 	}
@@ -83,39 +82,22 @@ func (a *app) foresee(ctx context.Context, p *plan.Plan, offline bool) (foreseen
 	if err != nil {
 		return foreseen{}, err
 	}
+	for _, u := range waits {
+		f.Risks = append(f.Risks, foresight.Risk{Text: u.Service + ": " + u.String()})
+	}
 	return foreseen{p, p.Steps(), f, unknown}, nil
 }
 
-// lookAt reads what is known of the channel.
-func (a *app) lookAt(ctx context.Context, channel string, e *foresight.Estate) error {
+// lookAt reads the channel and its processes from Nacos.
+func (a *app) lookAt(ctx context.Context, channel string, e *foresight.Estate, waits *[]handover.Uneven) error {
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
-	return a.withStore(ctx, func(s *store.Store, c *Connection) error {
-		ix, err := s.Index(ctx)
+	return a.withStore(ctx, func(s *store.Store, _ *Connection) error {
+		estate, reports, err := view.Estate(ctx, s, channel)
 		if err != nil {
 			return err
 		}
-		e.Jitter = ix.Settings.Jitter()
-		doc, err := s.Document(ctx, channel)
-		if err != nil {
-			return err
-		}
-		e.Channel = doc.Channel
-		reports, err := c.Backend.Agents(ctx)
-		if err != nil {
-			return err
-		}
-		e.Processes, e.Neutral = map[string]sdk.PerColor[int]{}, map[string]int{}
-		for i := range reports {
-			id := reports[i].Identity
-			switch n := e.Processes[id.Service]; {
-			case !doc.Has(id.Service) || id.Lane != "":
-			case id.Color == sdk.Neutral:
-				e.Neutral[id.Service]++
-			default:
-				e.Processes[id.Service] = n.With(id.Color, n.Of(id.Color)+1)
-			}
-		}
+		*e, *waits = estate, handover.FindUneven(reports, estate.Channel.Services)
 		return nil
 	})
 }
@@ -124,7 +106,7 @@ func (a *app) showForecast(p *plan.Plan, f *foresight.Forecast, unknown string) 
 	if p.Stage != "" {
 		a.printf("stage %s, channel %s\n", p.Stage, p.Channel)
 	}
-	rows := [][]string{{"", "PHASE", "STEP", "FROM", "TAKES", "DOCUMENTS", "AFTER", "GATES"}}
+	rows := [][]string{{"", "PHASE", "STEP", "FROM", "TAKES", "DOCUMENTS", "AFTER", "WAITS UNTIL", "GATES"}}
 	phase := plan.Phase("")
 	for i, s := range f.Steps {
 		name := ""
@@ -139,10 +121,10 @@ func (a *app) showForecast(p *plan.Plan, f *foresight.Forecast, unknown string) 
 		if s.Documents > 0 {
 			documents = fmt.Sprint(s.Documents)
 		}
-		rows = append(rows, []string{fmt.Sprint(i + 1), name, s.String(), "+" + s.From.String(), takes, documents, after(s.Step), gatesOf(p, s.Step)})
+		rows = append(rows, []string{fmt.Sprint(i + 1), name, s.String(), "+" + s.From.String(), takes, documents, after(s.Step), s.WaitsFor, gatesOf(p, s.Step)})
 	}
 	table(a.streams.Out, rows)
-	a.printf("\nat least %s, likely %s, and the deployments and what people take; %d documents; a person is waited for %s\n",
+	a.printf("\nat least %s, likely %s, without deployments and decisions of people; %d documents; decisions of people: %s\n",
 		f.AtLeast, f.Likely, f.Documents, times(f.People))
 	a.printf("the first colour is drained after %s at least\n", f.FirstOut)
 	if !f.Begins.IsZero() {
@@ -169,7 +151,7 @@ func times(n int) string {
 	return fmt.Sprintf("%d times", n)
 }
 
-// after says what has to pass before the next step.
+// after describes the conditions for the next step to begin.
 func after(s plan.Step) string {
 	var parts []string
 	if s.Hold > 0 {
@@ -181,7 +163,7 @@ func after(s plan.Step) string {
 	return strings.Join(parts, ", then ")
 }
 
-// gatesOf names the gates of a step.
+// gatesOf returns the names of a step's gates.
 func gatesOf(p *plan.Plan, s plan.Step) string {
 	names := func(indices []int) string {
 		var all []string
@@ -198,47 +180,4 @@ func gatesOf(p *plan.Plan, s plan.Step) string {
 		parts = append(parts, names(s.Gates))
 	}
 	return strings.Join(parts, "; ")
-}
-
-// isPlan finds the lines that a plan has and a channel's document has not.
-var isPlan = regexp.MustCompile(`(?m)^(deploy|first|drain|ramp|release: *[^ {\n])`)
-
-// lintFile judges a file: a plan, or a channel's document.
-func lintFile(name string) ([]store.Finding, error) {
-	text, err := os.ReadFile(name)
-	if err != nil {
-		return nil, err
-	}
-	if !isPlan.Match(text) {
-		return store.LintDocument(string(text)), nil
-	}
-	p, err := plan.Parse(string(text))
-	if err != nil {
-		var found []store.Finding
-		for line := range strings.Lines(err.Error()) {
-			found = append(found, store.Finding{Severity: store.Problem, Where: name, Text: strings.TrimSpace(line)})
-		}
-		return found, nil
-	}
-	stages, err := stagesOf(string(text), p, "")
-	if err != nil {
-		return nil, err
-	}
-	var found []store.Finding
-	for _, s := range stages {
-		where := name
-		if s.Stage != "" {
-			where += ", stage " + s.Stage
-		}
-		f, err := foresight.Look(s.Plan, foresight.Estate{Jitter: sdk.DefaultJitter, Now: time.Now()})
-		if err != nil {
-			return nil, err
-		}
-		for _, r := range f.Risks {
-			mend := r.Mend
-			r.Mend = ""
-			found = append(found, store.Finding{Severity: store.Notice, Where: where, Text: r.String(), Mend: mend})
-		}
-	}
-	return found, nil
 }

@@ -21,8 +21,9 @@ func TestPlan(t *testing.T) {
 			t.Errorf("got\n%s", out)
 		}
 		d.must("channel create checkout --services order,payment")
+		d.must("settings --jitter-max 5s") // otherwise a release of five processes has no random delay
 		out := d.must("plan " + file)
-		for _, want := range []string{"a person is waited for 3 times", "drained after", "hold 1m0s", "drain.hold: 0s is shorter than", "send up to 0.99%", "before it headroom\n", "  split\n"} {
+		for _, want := range []string{"decisions of people: 3 times", "drained after", "hold 1m0s", "drain.hold: 0s is shorter than", "send up to 0.99%", "before it headroom\n", "  split\n"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("want %q in\n%s", want, out)
 			}
@@ -109,7 +110,7 @@ func TestSimulate(t *testing.T) {
 	})
 }
 
-// The weights that foresight tells of are those that processes write.
+// PlainWeight returns the weights that processes write to the registry.
 func TestPlainWeight(t *testing.T) {
 	for blue := range 30 {
 		for green := range 30 {

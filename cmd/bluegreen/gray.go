@@ -2,25 +2,26 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/input/attributes"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
 func (a *app) grayCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "gray", Short: "Say who comes to which colour", Args: only,
+		Use: "gray", Short: "Route requests to a colour by their attributes", Args: only,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(
 		&cobra.Command{
-			Use: "get CHANNEL", Short: "Print a channel's gray rules, as gray set reads them", Args: args("CHANNEL"),
+			Use: "get CHANNEL", Short: "Print the gray rules of a channel", Args: args("CHANNEL"),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
 					g, err := s.Gray(cmd.Context(), args[0])
@@ -37,18 +38,18 @@ func (a *app) grayCommand() *cobra.Command {
 			},
 		},
 		a.waits.add(&cobra.Command{
-			Use: "set CHANNEL FILE", Short: "Replace a channel's gray rules by those of a file",
-			Long: `Set replaces a channel's gray rules by those of a file, and waits until every process
-follows. A release that runs goes on. What is wrong with the file is told with line and
-field, and nothing is published; so are rules that can never match, that an earlier one
-leaves no request, and that have expired.`,
+			Use: "set CHANNEL FILE", Short: "Replace the gray rules of a channel",
+			Long: `Set replaces the gray rules of a channel by those of a file and waits until all processes
+have converged. A running release continues. An invalid file changes nothing; the error
+names line and field. Rules that can never match, because an earlier rule takes all their
+requests or because they have expired, are errors, too.`,
 			Args: args("CHANNEL", "FILE"),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				text, err := os.ReadFile(args[1])
+				text, err := a.readText(args[1])
 				if err != nil {
 					return err
 				}
-				g, err := store.ParseGray(string(text))
+				g, err := store.ParseGray(text)
 				if err != nil {
 					return usageError{fmt.Errorf("%s: %w", args[1], err)}
 				}
@@ -60,45 +61,55 @@ leaves no request, and that have expired.`,
 
 func (a *app) listCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "list", Short: "Keep the lists of ids that gray rules name", Args: only,
+		Use: "list", Short: "Manage the lists of ids that gray rules use", Args: only,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	header, expires := condition.Header{}, ""
+	header, expires, column, allowEmpty := condition.Header{}, "", "", false
 	put := &cobra.Command{
-		Use: "put LIST FILE", Short: "Publish a list of ids, one a line",
-		Long: `Put publishes a list of ids, one a line, in place of what it was. What follows a # is
-left out. Processes follow by themselves; lists are asked for where requests begin.`,
+		Use: "put LIST FILE", Short: "Publish a list of ids",
+		Long: `Put replaces a list of ids and prints the first ones. The file has one id a line, or
+several with commas, or is a table saved by a spreadsheet (CSV or Unicode text). The ids of
+a table are in the column with a matching name or matching values, or in --column. A # at
+the beginning of a line or after a space begins a comment. Ids with a # and those that a
+spreadsheet has rounded are refused. All processes read the new list by themselves.`,
 		Args: args("LIST", "FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if header.Owner == "" {
-				return usagef("list put: --owner is missing: who answers for the list?")
+				return usagef("list put: --owner is missing: name the person or team responsible for the list")
 			}
 			if expires != "" {
-				t, err := moment(expires)
+				t, err := value.Time(expires)
 				if err != nil {
 					return usagef("--expires %w", err)
 				}
 				header.Expires = t
 			}
-			text, err := os.ReadFile(args[1])
+			read, err := a.readIDs(args[1], column)
 			if err != nil {
 				return err
 			}
 			header.Name = args[0]
-			l, err := condition.NewList(header, string(text))
+			l, err := condition.NewList(header, read.Text())
 			if err != nil {
 				return usageError{fmt.Errorf("%s: %w", args[1], err)}
 			}
 			return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
+				if l.IDs == 0 && !allowEmpty {
+					if now, err := s.List(cmd.Context(), args[0]); err == nil && now.IDs > 0 {
+						return usagef("%s has no ids, and list %s has %d: --allow-empty replaces them by none", args[1], args[0], now.IDs)
+					}
+				}
 				return a.showList(s.PutList(cmd.Context(), l))
 			})
 		},
 	}
-	put.Flags().StringVar(&header.Owner, "owner", "", "who answers for the list")
-	put.Flags().StringVar(&expires, "expires", "", "when it ends: 2026-12-24, or a time as in RFC 3339; empty: never")
+	put.Flags().StringVar(&header.Owner, "owner", "", "person or team responsible for the list")
+	put.Flags().StringVar(&expires, "expires", "", "expiry: 2026-12-24, or a time as in RFC 3339; empty: never")
+	put.Flags().StringVar(&column, "column", "", "column of a table with the ids: its name, its number, or all for every cell")
+	put.Flags().BoolVar(&allowEmpty, "allow-empty", false, "allow an empty file to replace a list that has ids")
 	var has string
 	get := &cobra.Command{
-		Use: "get LIST", Short: "Show a list, or whether it has an id", Args: args("LIST"),
+		Use: "get LIST", Short: "Show a list, or check if it contains an id", Args: args("LIST"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
 				l, err := s.List(cmd.Context(), args[0])
@@ -113,7 +124,7 @@ left out. Processes follow by themselves; lists are asked for where requests beg
 			})
 		},
 	}
-	get.Flags().StringVar(&has, "has", "", "an id: say whether it is in the list")
+	get.Flags().StringVar(&has, "has", "", "check if the list contains this id")
 	cmd.AddCommand(put, get)
 	return cmd
 }
@@ -135,10 +146,11 @@ func (a *app) showList(h condition.Header, err error) error {
 
 func (a *app) zeroCommand() *cobra.Command {
 	return a.waits.add(&cobra.Command{
-		Use: "zero CHANNEL COLOUR", Short: "Take everything from a colour at once, and keep it there",
-		Long: `Zero takes a colour's share, groups and jobs in one publish that waits for nobody, and
-keeps them away until a person says lift: no command and no runner gives the colour a
-share before. It is what an alert calls, and may be called again. --note says why.`,
+		Use: "zero CHANNEL COLOUR", Short: "Shift all traffic away from a colour at once, and keep it away",
+		Long: `Zero takes the traffic share, consumer groups and jobs from a colour with one publish and
+does not wait for processes. The colour gets nothing until an operator calls lift; other
+commands and running releases cannot change that. Alerts use this command; it is safe to
+repeat. --note gives the reason.`,
 		Args: args("CHANNEL", "COLOUR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			color, err := parseColor(args[1])
@@ -152,9 +164,9 @@ share before. It is what an alert calls, and may be called again. --note says wh
 
 func (a *app) liftCommand() *cobra.Command {
 	return a.waits.add(&cobra.Command{
-		Use: "lift CHANNEL", Short: "Let a colour that is kept at zero have a share again",
-		Long: `Lift lets the colour that zero has taken everything from have a share again. It gives
-it none: share does, or the runner of the release. --by is who decides it, --note why.`,
+		Use: "lift CHANNEL", Short: "Allow traffic on a colour again after zero",
+		Long: `Lift ends the effect of zero. The colour still has no share; the command share or the
+running release sets one. --by names the person who decides it, --note the reason.`,
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if a.note == "" {
@@ -165,17 +177,7 @@ it none: share does, or the runner of the release. --by is who decides it, --not
 	})
 }
 
-// moment reads a day or a time.
-func moment(text string) (time.Time, error) {
-	for _, layout := range []string{time.RFC3339, time.DateOnly} {
-		if t, err := time.Parse(layout, text); err == nil {
-			return t, nil
-		}
-	}
-	return time.Time{}, fmt.Errorf("%q: want 2026-12-24, or 2026-12-24T08:00:00Z", text)
-}
-
-// parseAttributes reads name=value.
+// parseAttributes parses items such as name=value.
 func parseAttributes(items []string) (sdk.Attributes, error) {
 	values := map[string]string{}
 	for _, item := range items {
@@ -185,17 +187,17 @@ func parseAttributes(items []string) (sdk.Attributes, error) {
 		}
 		values[name] = value
 	}
-	return func(name string) (string, bool) { v, ok := values[name]; return v, ok }, nil
+	return func(name string) (string, bool) { return attributes.Get(values, name) }, nil
 }
 
-// entryText prints the rules of a channel with what they see of the request.
+// entryText prints the rules of a channel, with the values of the request that they check.
 func entryText(b *strings.Builder, channel string, views []sdk.EntryView) {
 	for _, v := range views {
 		ruleText(b, v.Rule, channel, v.Color.String(), v.Answer, v.Skipped, v.Lines)
 	}
 }
 
-// ruleText prints a rule that leads somewhere, with what each condition sees.
+// ruleText prints a rule, its result, and the value that each condition checks.
 func ruleText(b *strings.Builder, rule, of, to, answer, skipped string, conditions []condition.Line) {
 	if skipped != "" {
 		answer += ", not asked: " + skipped

@@ -59,6 +59,9 @@ func TestGray(t *testing.T) {
 				t.Errorf("explain: want %s in\n%s", want, got)
 			}
 		}
+		if got := d.must("explain checkout --to order --attribute USER=ann"); !strings.Contains(got, "by entry:staff") {
+			t.Errorf("the name of the attribute in another case: %s", got)
+		}
 		if got := d.must("explain checkout --to order --attribute user=ann"); !strings.Contains(got, "blue (") || !strings.Contains(got, "by entry:staff") {
 			t.Errorf("explain of a listed user: %s", got)
 		}

@@ -16,10 +16,10 @@ func (a *app) historyCommand() *cobra.Command {
 	var revision int64
 	var compare bool
 	cmd := &cobra.Command{
-		Use: "history CHANNEL", Short: "List who published what, when and why, and who said what to the release",
-		Long: `History lists the last documents of a channel, with who published them, when and why,
-and what was said to its last release. With --diff each document is compared with the
-one before; with --revision one is printed, or compared.`,
+		Use: "history CHANNEL", Short: "List all changes of a channel, with author, time and reason",
+		Long: `History lists the latest documents of a channel with their authors, times and reasons, and
+the commands to its last release. --diff compares each document with the previous one;
+--revision prints one document, or compares it.`,
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
@@ -37,11 +37,11 @@ one before; with --revision one is printed, or compared.`,
 		},
 	}
 	cmd.Flags().Int64Var(&revision, "revision", 0, "print the document of this revision")
-	cmd.Flags().BoolVar(&compare, "diff", false, "print what each document has changed")
+	cmd.Flags().BoolVar(&compare, "diff", false, "show what each document has changed")
 	return cmd
 }
 
-// entryOf is the entry of a revision.
+// entryOf returns the history entry of a revision.
 func entryOf(channel string, all []view.Audited, revision int64) ([]view.Audited, error) {
 	for _, e := range all {
 		if e.Revision == revision {

@@ -20,23 +20,23 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// errHook ends a command that has done its work, but whose --on-publish failed.
+// errHook ends a command that has done its work although --on-publish failed.
 var errHook = errors.New("done, but --on-publish failed; `bluegreen hook` runs it again")
 
-// hookFlags are the commands of the user's own that this one runs.
+// hookFlags configures the user's own commands that this command runs.
 type hookFlags struct {
 	onPublish string
 	limit     time.Duration
-	failed    int32 // times that onPublish did not succeed; atomic
+	failed    int32 // number of failed runs of onPublish; atomic
 }
 
 func (h *hookFlags) flags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
 	f.StringVar(&h.onPublish, "on-publish", env("BLUE_GREEN_ON_PUBLISH", ""), "shell command to run after each publish; see bluegreen hook --help")
-	f.DurationVar(&h.limit, "hook-timeout", 30*time.Second, "limit of each command that --on-publish and --replicas-hook run")
+	f.DurationVar(&h.limit, "hook-timeout", 30*time.Second, "time limit of each command of --on-publish and --replicas-hook")
 }
 
-// option makes a store run the command of --on-publish.
+// option returns the store option that runs the command of --on-publish.
 func (h *hookFlags) option(out io.Writer) []store.Option {
 	if h.onPublish == "" {
 		return nil
@@ -50,7 +50,7 @@ func (h *hookFlags) option(out io.Writer) []store.Option {
 	})}
 }
 
-// result is err, or that a hook failed.
+// result returns err. If err is nil and a hook has failed, it returns errHook.
 func (h *hookFlags) result(err error) error {
 	if err == nil && atomic.LoadInt32(&h.failed) > 0 {
 		return errHook
@@ -80,7 +80,8 @@ func publishEnv(p store.Published) []string {
 	}
 }
 
-// roster asks the command of --replicas-hook what there should be. Flags win.
+// roster runs the command of --replicas-hook to get the expected processes. Values of flags have
+// priority.
 func (w *waitFlags) roster(ctx context.Context, limit time.Duration, diag io.Writer) (replicas map[string]int, dead []string, alive map[string][]string, err error) {
 	replicas = map[string]int{}
 	if w.replicasHook != "" {
@@ -99,9 +100,9 @@ func (w *waitFlags) roster(ctx context.Context, limit time.Duration, diag io.Wri
 	return replicas, append(dead, w.dead...), alive, err
 }
 
-// parseRoster reads lines such as "order=2", "payment/blue=3", "dead BOOT" and
-// "alive SERVICE HOST". Several counts of one name add up: a colour may be spread
-// over deployments.
+// parseRoster parses lines such as "order=2", "payment/blue=3", "dead BOOT" and "alive SERVICE
+// HOST". It adds up several counts of one name, because a colour may consist of several
+// deployments.
 func parseRoster(text string) (replicas map[string]int, dead []string, alive map[string][]string, err error) {
 	replicas, alive = map[string]int{}, map[string][]string{}
 	for line := range strings.Lines(text) {
@@ -127,24 +128,24 @@ func parseRoster(text string) (replicas map[string]int, dead []string, alive map
 	return replicas, dead, alive, nil
 }
 
-const hookHelp = `Run the command of --on-publish for what a channel's document says now.
+const hookHelp = `Hook runs the command of --on-publish with the present rules of a channel.
 
-Every command that publishes runs it after each publish, once the document is in
-force, for what else has to follow the share, such as a proxy at the edge. It gets
+All commands that publish rules run it after each publish. Use it for systems that must
+follow the traffic split, such as a proxy at the edge. It gets these variables
 
   BLUE_GREEN_CHANNEL, BLUE_GREEN_REVISION, BLUE_GREEN_STEP
   BLUE_GREEN_STATE                               idle or active
   BLUE_GREEN_SHARE_BLUE, BLUE_GREEN_SHARE_GREEN  numbers; idle: split evenly
   BLUE_GREEN_STAGE_BLUE, BLUE_GREEN_STAGE_GREEN  out, registered, consuming or full
 
-and the same as one JSON object on its standard input. It should set what these
-say, whatever was before. A command that fails or takes longer than --hook-timeout
-undoes nothing, since processes follow the document already; the operation goes on
-and ends with exit code 8. This command makes up for it.`
+and the same values as one JSON object on standard input. The command must set the given
+split, regardless of the previous one. If it fails or takes longer than --hook-timeout, the
+operation continues, because processes already follow the rules, and ends with exit code 8.
+Use "bluegreen hook" to run it again.`
 
 func (a *app) hookCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "hook CHANNEL", Short: "Run --on-publish for what a channel's document says now", Long: hookHelp,
+		Use: "hook CHANNEL", Short: "Run the command of --on-publish for a channel's present rules", Long: hookHelp,
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if a.hooks.onPublish == "" {
@@ -163,7 +164,7 @@ func (a *app) hookCommand() *cobra.Command {
 	}
 }
 
-// published is the event of a publish that is past.
+// published returns the event of a past publish.
 func published(ch *sdk.Channel) store.Published {
 	return store.Published{Channel: ch.Name, Revision: ch.Revision, Step: "hook", State: ch.State, Share: ch.Share, Stage: ch.Stage}
 }

@@ -60,7 +60,7 @@ echo "$BLUE_GREEN_CHANNEL $BLUE_GREEN_REVISION $BLUE_GREEN_STATE $BLUE_GREEN_SHA
 	}
 }
 
-// The publish stands, and a script notices.
+// If the hook fails, the publish stays valid and the exit code reports the failure.
 func TestOnPublishFails(t *testing.T) {
 	hook := script(t, "echo no such upstream >&2; exit 3\n")
 	atDesk(t, func(t *testing.T, d *desk) {
@@ -91,7 +91,7 @@ func TestReplicasHook(t *testing.T) {
 		if code != exitHeld || !strings.Contains(errs, "order") || !strings.Contains(errs, "2") {
 			t.Errorf("exit %d, want %d because order has one process of a colour, not two: %s", code, exitHeld, errs)
 		}
-		d.must("activate checkout --timeout 3s --replicas order=1 --replicas-hook " + hook)
+		d.must("activate checkout --replicas order=1 --replicas-hook " + hook)
 		if code, _, errs := d.run("share checkout 1:3 --replicas-hook /bin/false"); code != exitError || !strings.Contains(errs, "--replicas-hook") {
 			t.Errorf("a hook that fails: exit %d: %s", code, errs)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/webjob"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webjob"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -20,31 +20,31 @@ import (
 
 func (a *app) jobCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "job", Short: "Look at timed jobs, run them, put them on hold", Args: only,
+		Use: "job", Short: "Show, run and pause timed jobs", Args: only,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(a.jobListCommand(), a.jobStatusCommand(), a.jobRunCommand(), a.jobHoldCommand(), a.jobReleaseCommand(), a.elasticjobCommand())
 	return cmd
 }
 
-// jobGroupFlag says where the processes keep their jobs.
+// jobGroupFlag adds the flag for the Nacos group in which the processes keep their jobs.
 func jobGroupFlag(cmd *cobra.Command, group *string) *cobra.Command {
-	cmd.Flags().StringVar(group, "job-group", "", "group of the jobs (default: --group with _JOB at its end, "+jobnacos.Group+")")
+	cmd.Flags().StringVar(group, "job-group", "", "group of the jobs (default: --group followed by _JOB, "+jobnacos.Group+")")
 	return cmd
 }
 
-// jobDesk is where the commands about jobs work.
+// jobDesk contains the connections that the commands about jobs need.
 type jobDesk struct {
 	job.Coordinator
-	names func(context.Context) ([]string, error) // of the jobs that processes have now, by [job.DataID]
+	names func(context.Context) ([]string, error) // returns the IDs of the jobs that processes have now, see [job.DataID]
 	rules *sdk.Rules
 	pulse *pulse
 }
 
-// withJobs connects, runs f and disconnects.
+// withJobs connects to Nacos, calls f, and disconnects.
 func (a *app) withJobs(ctx context.Context, group string, f func(d *jobDesk) error) error {
 	plain := *a
-	plain.dryRun = false // that of the store is about other documents
+	plain.dryRun = false // a dry run of the store concerns other documents
 	return plain.withStore(ctx, func(s *store.Store, _ *Connection) error {
 		rules, err := s.Rules(ctx)
 		if err != nil {
@@ -71,16 +71,16 @@ func (a *app) withJobs(ctx context.Context, group string, f func(d *jobDesk) err
 	})
 }
 
-// status looks at a job. One whose processes have not agreed on it yet is there, too.
+// status returns the status of a job, even if its processes have not agreed on it yet.
 func (d *jobDesk) status(ctx context.Context, service, name string) (*JobStatus, error) {
 	s, err := webjob.Status(ctx, d.Coordinator, d.rules, service, name)
 	return (*JobStatus)(s), d.explain(ctx, service, name, err)
 }
 
-// mostNames bounds how many names an error lists.
+// mostNames is the maximum number of names in an error.
 const mostNames = 20
 
-// explain adds to the error about an unknown job which ones there are.
+// explain adds the names of the existing jobs to the error for an unknown job.
 func (d *jobDesk) explain(ctx context.Context, service, name string, err error) error {
 	if !errors.Is(err, job.ErrNoJob) {
 		return err

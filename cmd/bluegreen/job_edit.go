@@ -13,11 +13,11 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/internal/webjob"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webjob"
 	"github.com/bluegreen-go/bluegreen/job"
 )
 
-// jobEdit is what is to be done with a job.
+// jobEdit contains the arguments of a command that changes a job.
 type jobEdit struct {
 	group, service, job string
 	reason, lane        string
@@ -25,7 +25,7 @@ type jobEdit struct {
 	timeout             time.Duration
 }
 
-// command makes a command of f, which gets what the command line says.
+// command completes a command that calls f with the arguments of the command line.
 func (e *jobEdit) command(a *app, cmd *cobra.Command, f func(ctx context.Context, d *jobDesk, e jobEdit) error) *cobra.Command {
 	cmd.Args = args("SERVICE", "JOB")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -42,9 +42,9 @@ func (e *jobEdit) command(a *app, cmd *cobra.Command, f func(ctx context.Context
 func (a *app) jobHoldCommand() *cobra.Command {
 	var e jobEdit
 	cmd := e.command(a, &cobra.Command{
-		Use: "hold SERVICE JOB --reason TEXT", Short: "Let no item of a job start until it is released; what runs goes on",
+		Use: "hold SERVICE JOB --reason TEXT", Short: "Pause a job; running shards continue",
 	}, a.holdJob)
-	cmd.Flags().StringVar(&e.reason, "reason", "", "why, for those who look at the job; required")
+	cmd.Flags().StringVar(&e.reason, "reason", "", "reason, shown with the job; required for hold")
 	return cmd
 }
 
@@ -58,7 +58,7 @@ func (a *app) holdJob(ctx context.Context, d *jobDesk, e jobEdit) error {
 func (a *app) jobReleaseCommand() *cobra.Command {
 	var e jobEdit
 	return e.command(a, &cobra.Command{
-		Use: "release SERVICE JOB", Short: "End the hold of a job; the newest fire that it kept back is made up for, if it is not too late",
+		Use: "release SERVICE JOB", Short: "End the pause of a job; the last missed run starts if it is not too late",
 	}, a.releaseJob)
 }
 
@@ -71,7 +71,7 @@ func (a *app) releaseJob(ctx context.Context, d *jobDesk, e jobEdit) error {
 	})
 }
 
-// editJob changes what the processes agree on, and tells how it was and is.
+// editJob changes the document on which the processes agree, and prints the result.
 func (a *app) editJob(ctx context.Context, d *jobDesk, e jobEdit, change func(*job.Admin) error, say func(was, is *job.Agreement) string) error {
 	w := &jobWrites{Coordinator: d.Coordinator, dry: a.dryRun}
 	if err := change(job.NewAdmin(w, e.service)); err != nil {
@@ -84,9 +84,9 @@ func (a *app) editJob(ctx context.Context, d *jobDesk, e jobEdit, change func(*j
 		a.printf("%s", w.last)
 		return nil
 	case e.wait:
-		return nil // the result is yet to come
+		return nil // the result follows after the wait
 	case a.machine():
-		var doc map[string]any // under the names that the document has
+		var doc map[string]any // with the field names of the document
 		if err := yaml.Unmarshal([]byte(w.last.After), &doc); err != nil {
 			return err
 		}
@@ -101,8 +101,8 @@ func (a *app) editJob(ctx context.Context, d *jobDesk, e jobEdit, change func(*j
 	return nil
 }
 
-// jobWrites is a coordinator that remembers what was published last. In a dry run it
-// does no more than that.
+// jobWrites is a coordinator that stores its last write. In a dry run it does not publish the
+// write.
 type jobWrites struct {
 	job.Coordinator
 	dry  bool
@@ -121,22 +121,21 @@ func (w *jobWrites) Publish(ctx context.Context, id, content, old string) error 
 func (a *app) jobRunCommand() *cobra.Command {
 	var e jobEdit
 	cmd := e.command(a, &cobra.Command{
-		Use: "run SERVICE JOB", Short: "Run all items of a job once now, beside its schedule",
-		Long: `Run has all items of a job run once now, beside its schedule, on the processes that
-run it anyway. An item that is running follows when that run is over. On a hold, and
-where the rules let nobody run the job, they wait, for as long as the job lets a fire
-be late.
+		Use: "run SERVICE JOB", Short: "Run all shards of a job once now, in addition to its schedule",
+		Long: `Run starts all shards of a job once now, in addition to its schedule, on the processes that
+run them anyway. A shard that is running starts again after its present run. If the job is
+paused, or if no process may run it, the run waits as long as a scheduled run may be late.
 
-With --lane it is a run of that lane: on the lane's processes, or those of its parent, or
-everybody's if neither has the job, and what the items call is in the lane, too.
+With --lane the run belongs to that lane: it uses the processes of the lane, or of its
+parent, or all processes if neither has the job. Calls of the run stay in the lane.
 
-With --wait it ends when each item has begun and ended its run, and exits 3 if that
-takes too long. Whether the runs have succeeded is for their log and metrics to say.`,
+With --wait the command ends when each shard has ended its run, and exits 3 if that takes
+too long. The log and the metrics of the job say if the runs were successful.`,
 	}, a.runJob)
-	cmd.Flags().StringVar(&e.reason, "reason", "", "why, for those who look at the job")
-	cmd.Flags().StringVar(&e.lane, "lane", "", "run it in this lane")
-	cmd.Flags().BoolVar(&e.wait, "wait", false, "wait until all items have run; not for jobs without claims")
-	cmd.Flags().DurationVar(&e.timeout, "timeout", job.DefaultStartingDeadline, "limit of --wait")
+	cmd.Flags().StringVar(&e.reason, "reason", "", "reason, shown with the job; required for hold")
+	cmd.Flags().StringVar(&e.lane, "lane", "", "run the job in this lane")
+	cmd.Flags().BoolVar(&e.wait, "wait", false, "wait until all shards have run; not for jobs without claims")
+	cmd.Flags().DurationVar(&e.timeout, "timeout", job.DefaultStartingDeadline, "time limit of --wait")
 	return cmd
 }
 
@@ -178,7 +177,7 @@ func inLane(lane string) string {
 	return " in lane " + lane
 }
 
-// nobodyIn says why nothing starts of the newest run in a lane.
+// nobodyIn returns the reasons why the newest run in a lane does not start.
 func (s *JobStatus) nobodyIn(lane string) (why []string) {
 	if s.Hold != nil {
 		why = []string{s.Nobody[0]}
@@ -189,11 +188,12 @@ func (s *JobStatus) nobodyIn(lane string) (why []string) {
 	return why
 }
 
-// maxSkew is how far clocks are taken to differ.
+// maxSkew is the maximum expected difference between clocks.
 const maxSkew = time.Minute
 
-// fireAfter is a fire time that no item has had. Where this machine's clock is behind
-// those of the processes, now may be before their last fire: then nothing would run.
+// fireAfter returns a trigger time that no shard has had. If the clock of this machine is behind
+// the clocks of the processes, the present time may be before their last trigger time. Then nothing
+// would run.
 func fireAfter(now time.Time, s *JobStatus) time.Time {
 	now = now.UTC().Truncate(time.Millisecond)
 	last := (*view.Job)(s).LastFire()

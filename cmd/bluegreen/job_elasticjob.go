@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -16,12 +15,13 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/job/elasticjob"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// elasticjobFlags are those of job elasticjob.
+// elasticjobFlags contains the flags of job elasticjob.
 type elasticjobFlags struct {
 	service        string
 	config         elasticjob.Config
@@ -33,15 +33,14 @@ type elasticjobFlags struct {
 func (a *app) elasticjobCommand() *cobra.Command {
 	var f elasticjobFlags
 	cmd := &cobra.Command{
-		Use: "elasticjob SERVICE", Short: "Make the jobs of a Java ElasticJob cluster follow the rules, until interrupted",
-		Long: `Elasticjob is a process that runs beside the Java programs of a service whose jobs
-ElasticJob Lite runs: it disables the servers of a colour in ZooKeeper while that
-colour is below stage full, waits for what runs, and enables them again. It reports to
-control as one process of each colour, and prints what it finds each time that changes:
-job, colour, state and why. Servers stay as they are when it ends; --release enables
-those that it has disabled.
+		Use: "elasticjob SERVICE", Short: "Drain the jobs of a Java ElasticJob cluster by the rules, until interrupted",
+		Long: `Elasticjob runs next to the Java programs of a service that uses ElasticJob Lite. While the
+stage of a colour is below full, it disables the servers of this colour in ZooKeeper, waits
+for running shards, and enables the servers afterwards. It reports as one process of each
+colour, and prints each change: job, colour, state and reason. At its end it leaves the
+servers unchanged; --release enables those that it has disabled.
 
-Which half a server belongs to is told by --blue and --green.`,
+--blue and --green assign the servers to the colours.`,
 		Args: args("SERVICE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.service = args[0]
@@ -57,19 +56,19 @@ Which half a server belongs to is told by --blue and --green.`,
 	}
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.config.Servers, "zookeeper", nil, "host:port[,host:port] of ZooKeeper; required")
-	flags.StringVar(&f.config.Namespace, "zookeeper-namespace", "", "namespace of the jobs there, as the Java programs name it; required")
-	flags.StringVar(&f.auth, "zookeeper-auth", "", "user:password, or @FILE that has it")
-	flags.StringSliceVar(&f.colors.blue, "blue", nil, "ip or CIDR of blue servers; the most exact one wins")
+	flags.StringVar(&f.config.Namespace, "zookeeper-namespace", "", "ZooKeeper namespace of the jobs, as in the Java programs; required")
+	flags.StringVar(&f.auth, "zookeeper-auth", "", "user:password, or @FILE with it")
+	flags.StringSliceVar(&f.colors.blue, "blue", nil, "IP addresses or CIDR ranges of blue servers; the most specific range wins")
 	flags.StringSliceVar(&f.colors.green, "green", nil, "the same for green")
 	flags.StringSliceVar(&f.config.Jobs, "job", nil, "names of the jobs, such as settle or bill-* (default: all of the namespace)")
-	flags.BoolVar(&f.config.AllowNeutral, "allow-neutral", false, "although servers have no colour; no drain reaches them")
-	flags.BoolVar(&f.config.DisableAll, "disable-all", false, "disable servers although nobody else would run the job")
-	flags.DurationVar(&f.config.Window, "window", 10*time.Second, "for how long nothing may run until a job counts as drained")
-	flags.DurationVar(&f.config.RunLimit, "run-limit", 10*time.Minute, "how long a run takes at most; a longer one is stuck")
-	flags.DurationVar(&f.config.Assume, "assume", 0, "after how long a job whose runs are not monitored counts as drained (default: never)")
-	flags.DurationVar(&f.config.Poll, "poll", time.Second, "how often jobs are looked at while a colour is drained")
-	flags.BoolVar(&f.release, "release", false, "enable the servers again that were disabled, and end")
-	flags.BoolVar(&f.force, "force", false, "with --release: although the service is in an active channel")
+	flags.BoolVar(&f.config.AllowNeutral, "allow-neutral", false, "accept servers without a colour; they are never drained")
+	flags.BoolVar(&f.config.DisableAll, "disable-all", false, "disable servers even if no other server can run the job")
+	flags.DurationVar(&f.config.Window, "window", 10*time.Second, "time without a running shard before a job counts as drained")
+	flags.DurationVar(&f.config.RunLimit, "run-limit", 10*time.Minute, "longest duration of a run; longer runs count as stuck")
+	flags.DurationVar(&f.config.Assume, "assume", 0, "time after which an unmonitored job counts as drained (default: never)")
+	flags.DurationVar(&f.config.Poll, "poll", time.Second, "interval between two checks while a colour is drained")
+	flags.BoolVar(&f.release, "release", false, "enable all disabled servers, and end")
+	flags.BoolVar(&f.force, "force", false, "with --release: even if the service is in an active channel")
 	return cmd
 }
 
@@ -81,12 +80,12 @@ func (f *elasticjobFlags) parse() error {
 	case f.config.Namespace == "":
 		return usagef("job elasticjob: --zookeeper-namespace is missing")
 	case f.release:
-		f.config.ColorOf = func(string) sdk.Color { return sdk.Neutral } // whoever's they are
+		f.config.ColorOf = func(string) sdk.Color { return sdk.Neutral } // releases servers of any colour
 	case len(f.colors.blue)+len(f.colors.green) == 0:
 		return usagef("which half is a server in? want --blue and --green")
 	default:
 		for _, text := range slices.Concat(f.colors.blue, f.colors.green) {
-			if p, err := parsePlace(text); err != nil || p.port != 0 { // ElasticJob knows no ports
+			if p, err := parsePlace(text); err != nil || p.port != 0 { // ElasticJob has no ports
 				return usagef("%q: want ip or CIDR", text)
 			}
 		}
@@ -103,11 +102,11 @@ func (f *elasticjobFlags) parse() error {
 	}
 	f.config.Digest = f.auth
 	if file, ok := strings.CutPrefix(f.auth, "@"); ok {
-		text, err := os.ReadFile(file)
+		digest, err := text.File(file)
 		if err != nil {
 			return usageError{fmt.Errorf("--zookeeper-auth: %w", err)}
 		}
-		f.config.Digest = strings.TrimSpace(string(text))
+		f.config.Digest = strings.TrimSpace(digest)
 	}
 	if f.config.Digest != "" && !strings.Contains(f.config.Digest, ":") {
 		return usagef("--zookeeper-auth: want user:password")
@@ -115,7 +114,7 @@ func (f *elasticjobFlags) parse() error {
 	return nil
 }
 
-// drainElasticjob follows the rules for both colours until the context ends.
+// drainElasticjob applies the rules for both colours until ctx ends.
 func (a *app) drainElasticjob(ctx context.Context, f elasticjobFlags) (err error) {
 	target, err := a.target.resolve()
 	if err != nil {
@@ -132,7 +131,7 @@ func (a *app) drainElasticjob(ctx context.Context, f elasticjobFlags) (err error
 		if err != nil {
 			return err
 		}
-		defer func() { // before the drainer, so that the last report is true
+		defer func() { // before the drainer closes, so that the last report is true
 			stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeLimit)
 			defer cancel()
 			if err := client.Shutdown(stop); err != nil {
@@ -147,7 +146,7 @@ func (a *app) drainElasticjob(ctx context.Context, f elasticjobFlags) (err error
 	return a.tellVerdicts(ctx, d.Status)
 }
 
-// tellVerdicts prints what is found of each job and colour when it changes.
+// tellVerdicts prints the state of each job and colour when it changes.
 func (a *app) tellVerdicts(ctx context.Context, status func() elasticjob.Status) error {
 	told := map[string]string{}
 	every := time.NewTicker(time.Second)
@@ -156,7 +155,7 @@ func (a *app) tellVerdicts(ctx context.Context, status func() elasticjob.Status)
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-every.C: // also before the first look: nothing is known yet
+		case <-every.C: // also before the first check: nothing is known yet
 		}
 		found := status()
 		for _, s := range found.Jobs {
@@ -175,7 +174,7 @@ func (a *app) tellVerdicts(ctx context.Context, status func() elasticjob.Status)
 				continue
 			}
 			a.printf("%s\n", now)
-			if warnings := strings.Join(s.Warnings, "; "); told[s.Job] != warnings { // of both colours
+			if warnings := strings.Join(s.Warnings, "; "); told[s.Job] != warnings { // for both colours
 				told[s.Job] = warnings
 				a.printf("%s: warning: %s\n", s.Job, cmp.Or(warnings, "none any more"))
 			}
@@ -183,7 +182,7 @@ func (a *app) tellVerdicts(ctx context.Context, status func() elasticjob.Status)
 	}
 }
 
-// releaseElasticjob enables servers again.
+// releaseElasticjob enables the servers again that were disabled.
 func (a *app) releaseElasticjob(ctx context.Context, f elasticjobFlags) error {
 	if !f.force {
 		if err := a.withStore(ctx, func(s *store.Store, _ *Connection) error { return released(ctx, s, f.service) }); err != nil {

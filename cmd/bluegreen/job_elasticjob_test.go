@@ -54,7 +54,7 @@ func TestElasticjobFlags(t *testing.T) {
 	}
 }
 
-// Each finding is told once, until it changes.
+// The command prints each state once, until it changes.
 func TestElasticjobVerdicts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Second+time.Millisecond)
@@ -86,7 +86,9 @@ func TestElasticjobVerdicts(t *testing.T) {
 	})
 }
 
-func TestElasticjobWithoutZooKeeper(t *testing.T) {
+func TestElasticjobWithoutZooKeeper(t *testing.T) { apart(t, testElasticjobWithoutZooKeeper) }
+
+func testElasticjobWithoutZooKeeper(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	var out bytes.Buffer

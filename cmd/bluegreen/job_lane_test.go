@@ -11,7 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// tester starts a process of order in a lane.
+// tester starts a process of the service order in a lane.
 func (w *jobWorld) tester(boot, lane string) {
 	w.t.Helper()
 	c, err := sdk.NewClient(sdk.Identity{Service: "order", Lane: lane, Host: "desk", Boot: boot}, w.memory,
@@ -64,7 +64,7 @@ func TestJobRunInLane(t *testing.T) {
 		delete(w.clients, "test1")
 		w.start("test2", "settle", hourly, 3, 0)
 		<-time.After(time.Minute)
-		if got, err := w.edit(jobEdit{lane: "f-1"}, ask); err != nil || !strings.Contains(got, "nothing starts yet: those who serve lane f-1 have another number of items than 2") {
+		if got, err := w.edit(jobEdit{lane: "f-1"}, ask); err != nil || !strings.Contains(got, "nothing starts yet: the processes that serve lane f-1 have another number of shards than 2") {
 			t.Errorf("got %q, %v", got, err)
 		}
 	})

@@ -12,13 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/internal/webjob"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webjob"
 )
 
 func (a *app) jobListCommand() *cobra.Command {
 	var group string
 	return jobGroupFlag(&cobra.Command{
-		Use: "list [SERVICE]", Short: "List the jobs that processes have now, and who runs them next",
+		Use: "list [SERVICE]", Short: "List the jobs and the processes that run them next",
 		Args: upTo(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			service := ""
@@ -30,7 +30,7 @@ func (a *app) jobListCommand() *cobra.Command {
 	}, &group)
 }
 
-// listJobs prints the jobs of a service, "" for all.
+// listJobs prints the jobs of a service, or all jobs if service is "".
 func (a *app) listJobs(ctx context.Context, d *jobDesk, service string) error {
 	found, err := webjob.All(ctx, d.Coordinator, d.names, d.rules, service)
 	if err != nil {
@@ -69,7 +69,7 @@ func writeJobs(out io.Writer, all []*JobStatus) {
 	table(out, rows)
 }
 
-// when is a time that may be missing.
+// when formats a time that may be zero.
 func when(t time.Time) string {
 	if t.IsZero() {
 		return "-"
@@ -107,11 +107,11 @@ func (s *JobStatus) processes() string {
 	return strings.Join(parts, ", ")
 }
 
-// mostOwners is how many processes a line names.
+// mostOwners is the maximum number of processes in one line.
 const mostOwners = 3
 
-// next says in short who runs the items at the next fire; of a job on hold, once it
-// is released.
+// next summarizes which processes run the shards at the next trigger time. For a job on hold, it
+// describes the time after the release of the hold.
 func (s *JobStatus) next() string {
 	why := s.Nobody
 	if s.Hold != nil {
@@ -146,13 +146,13 @@ func (s *JobStatus) next() string {
 func (a *app) jobStatusCommand() *cobra.Command {
 	var group string
 	return jobGroupFlag(&cobra.Command{
-		Use: "status SERVICE JOB", Short: "Show a job with its processes and items, and who may run it",
-		Long: `Status shows a job as its processes have agreed on it: which of them may start items
-by the rules as they are now, who has each item at the next fire, and how each last
-ran. Where nobody can start an item, it says why.
+		Use: "status SERVICE JOB", Short: "Show a job with its processes and shards",
+		Long: `Status shows a job: the processes that may start shards under the present rules, the owner
+of each shard at the next trigger time, and the result of each last run. If no process can
+start a shard, it says why.
 
-Items of a job without claims (job.WithoutClaims) leave no trace: they never ran, as
-far as can be seen here.`,
+Shards of a job without claims (job.WithoutClaims) leave no record, so they always appear
+as never run.`,
 		Args: args("SERVICE", "JOB"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withJobs(cmd.Context(), group, func(d *jobDesk) error {
@@ -170,7 +170,7 @@ far as can be seen here.`,
 	}, &group)
 }
 
-// writeJob prints all of a job.
+// writeJob prints all details of a job.
 func writeJob(out io.Writer, s *JobStatus) {
 	agreed := fmt.Sprintf("revision %d", s.Revision)
 	if s.Revision == 0 {
@@ -234,14 +234,15 @@ func (s *JobStatus) writeItems(out io.Writer) {
 		if it.Token > 0 {
 			token = fmt.Sprint(it.Token)
 		}
-		rows = append(rows, []string{fmt.Sprint(it.Item), s.who(it.Next, ""), when(it.Fire), it.State, s.who(it.By, it.Host), token, it.Note})
+		rows = append(rows, []string{fmt.Sprint(it.Item), s.hostLabel(it.Next, ""), when(it.Fire), it.State, s.hostLabel(it.By, it.Host), token, it.Note})
 	}
 	fmt.Fprintln(out)
 	table(out, rows)
 }
 
-// who is a process for people: its host, and its id where several share one.
-func (s *JobStatus) who(id, host string) string {
+// hostLabel returns the host of a process for display. If several processes share the host, it adds
+// the ID.
+func (s *JobStatus) hostLabel(id, host string) string {
 	same := 0
 	if at := slices.IndexFunc(s.Members, func(m view.JobMember) bool { return m.ID == id }); at >= 0 {
 		host = s.Members[at].Host

@@ -16,7 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// jobProcess starts one that runs jobs over Nacos, until the test ends.
+// jobProcess starts a process that runs jobs over Nacos until the test ends.
 func jobProcess(t *testing.T, addr string, id sdk.Identity, jobs map[string]int) {
 	t.Helper()
 	shared, err := jobnacos.Open(nacos.Config{Address: addr, Logger: silent, CacheDir: t.TempDir()})
@@ -40,7 +40,7 @@ func jobProcess(t *testing.T, addr string, id sdk.Identity, jobs map[string]int)
 	}
 }
 
-// TestJobProcesses is no test of its own: see beside.
+// TestJobProcesses is not a test of its own. Other tests run it in a helper process.
 func TestJobProcesses(t *testing.T) {
 	if addr := role(t); addr != "" {
 		for _, c := range sdk.Colors {
@@ -51,11 +51,11 @@ func TestJobProcesses(t *testing.T) {
 	}
 }
 
-// The commands about jobs against a Nacos server, with processes that run them.
-func TestJobsOverNacos(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes seconds of real time")
-	}
+// TestJobsOverNacos runs the commands about jobs against a Nacos server, with processes that run
+// the jobs.
+func TestJobsOverNacos(t *testing.T) { apart(t, testJobsOverNacos) }
+
+func testJobsOverNacos(t *testing.T) {
 	srv := devstack.RunT(t)
 	c := console{t, []string{"--nacos", srv.Addr()}}
 	says := c.says
@@ -78,7 +78,7 @@ func TestJobsOverNacos(t *testing.T) {
 	if err := yaml.Unmarshal([]byte(out), &s); err != nil || s.Manual.Reason != "again" || len(s.Items) != 4 || s.Items[0].State != view.ItemIdle || s.Items[0].Token == 0 {
 		t.Errorf("got %+v, %v", s, err)
 	}
-	says("job status order trial", exitOK, "waits for somebody to run it, by bluegreen job run order trial --lane f-1")
+	says("job status order trial", exitOK, "only processes in lanes have the job: run it with bluegreen job run order trial --lane f-1")
 	for name, items := range map[string]string{"settle": "4", "trial": "2"} {
 		says("job run order "+name+" --lane f-1 --wait", exitOK, items+" items have run in lane f-1\n")
 		says("job status order "+name, exitOK, "In lane f-1:", "by ann@desk, served by lane f-1", "lane f-1  ", "when asked")

@@ -4,5 +4,5 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
-// JobStatus is a [view.Job] as the command writes it.
+// JobStatus is a [view.Job] with the methods that print it.
 type JobStatus view.Job

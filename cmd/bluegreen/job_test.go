@@ -16,7 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// jobWorld is a desk with jobs that agree over a memory.
+// jobWorld is a desk with jobs that coordinate in memory.
 type jobWorld struct {
 	*desk
 	shared job.Memory
@@ -32,7 +32,7 @@ func atJobs(t *testing.T, f func(t *testing.T, w *jobWorld)) {
 	})
 }
 
-// start has the process with that boot id run a job; its items take a while.
+// start makes the process with the boot ID run a job. Each shard takes the given time.
 func (w *jobWorld) start(boot, name string, schedule job.Schedule, items int, takes time.Duration, opts ...job.Option) {
 	w.t.Helper()
 	run := func(ctx context.Context, _ job.Item) error {
@@ -50,10 +50,10 @@ func (w *jobWorld) start(boot, name string, schedule job.Schedule, items int, ta
 	if id := job.DataID(client.Identity().Service, name); !strings.Contains(strings.Join(w.ids, " ")+" ", id+" ") {
 		w.ids = append(w.ids, id)
 	}
-	synctest.Wait() // who comes first has a say in who gets what
+	synctest.Wait() // the order of the processes determines which shards they get
 }
 
-// do runs a command's function and returns what it prints.
+// do calls a command's function and returns its output.
 func (w *jobWorld) do(output string, f func(a *app, d *jobDesk) error) (string, error) {
 	w.t.Helper()
 	rules, err := store.New(w.memory).Rules(w.t.Context())
@@ -96,7 +96,7 @@ func (w *jobWorld) list(service string) string {
 	return out
 }
 
-// edit runs hold, release or run.
+// edit runs the command hold, release or run.
 func (w *jobWorld) edit(e jobEdit, f func(*app) func(context.Context, *jobDesk, jobEdit) error) (string, error) {
 	w.t.Helper()
 	e.service, e.job = "order", "settle"
@@ -134,7 +134,7 @@ func TestJobGolden(t *testing.T) {
 	})
 }
 
-// What status says of the next fire is what the processes do then.
+// The processes run the shards at the next trigger time as status predicts.
 func TestJobForesight(t *testing.T) {
 	atJobs(t, func(t *testing.T, w *jobWorld) {
 		hourly := job.Every(time.Hour)
@@ -181,7 +181,7 @@ func TestJobNobody(t *testing.T) {
 				t.Errorf("got %q, want somebody", got)
 			}
 		}
-		// New code brings a job that the old code has not.
+		// The new code has a job that the old code does not have.
 		w.start("boot0", "settle", job.Every(time.Minute), 2, 0)
 		<-time.After(2 * time.Minute)
 		says("blue (1 process) is at stage out, green has no process with the job")
@@ -276,7 +276,7 @@ func TestJobDryRun(t *testing.T) {
 	})
 }
 
-// A machine whose clock is behind asks for a run all the same.
+// A manual run also starts if the clock of this machine is behind.
 func TestJobRunClock(t *testing.T) {
 	now := time.Date(2026, time.March, 1, 12, 0, 0, 0, time.UTC)
 	if got := fireAfter(now.Add(time.Microsecond), &JobStatus{Items: []view.JobItem{{Fire: now}}}); !got.After(now) {
@@ -290,7 +290,7 @@ func TestJobRunClock(t *testing.T) {
 	}
 }
 
-// An item that leaves out what comes while it runs is not taken for one that ran.
+// A shard that skips a trigger because it is running does not count as run.
 func TestJobRunLeftOut(t *testing.T) {
 	atJobs(t, func(t *testing.T, w *jobWorld) {
 		every := job.Every(time.Minute)

@@ -14,17 +14,17 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// jobWait follows the items of a job through a run that was asked for.
+// jobWait tracks the shards of a job during a manual run.
 type jobWait struct {
 	fire   time.Time
-	lane   string  // in which it was asked for
-	tokens []int64 // of the newest start of each item for an earlier fire
+	lane   string  // the lane of the run; "" if none
+	tokens []int64 // of the newest start of each shard for an earlier trigger time
 }
 
-// look returns who has not run yet, and which items will not, because their job
-// leaves out what comes while they run.
+// look returns the shards that have not run yet. left contains the shards that will not run,
+// because their job skips triggers during a run.
 func (w *jobWait) look(s *JobStatus) (holds []store.Hold, left []string) {
-	if len(s.Items) != len(w.tokens) { // the first look, or another definition
+	if len(s.Items) != len(w.tokens) { // the first check, or a changed definition
 		w.tokens = make([]int64, len(s.Items))
 	}
 	for i, it := range s.Items {
@@ -53,7 +53,7 @@ func (w *jobWait) look(s *JobStatus) (holds []store.Hold, left []string) {
 	return holds, left
 }
 
-// colorOf is the colour of a member.
+// colorOf returns the colour of a member.
 func (s *JobStatus) colorOf(id string) sdk.Color {
 	for _, m := range s.Members {
 		if m.ID == id {
@@ -63,18 +63,18 @@ func (s *JobStatus) colorOf(id string) sdk.Color {
 	return sdk.Neutral
 }
 
-// errLeftOut says that a run was asked for, and is not coming.
+// errLeftOut reports that a requested run will not start.
 var errLeftOut = errors.New("the run was left out, because the item was running (job.WithoutMisfire)")
 
-// waitForRun ends when all items of a job have run for a fire. s is how the job was
-// before.
+// waitForRun blocks until all shards of a job have run for the trigger time. s is the status of the
+// job before the run.
 func (a *app) waitForRun(ctx context.Context, d *jobDesk, e jobEdit, s *JobStatus, fire time.Time) error {
 	began, waiting := time.Now(), -1
 	limit, cancel := context.WithTimeout(ctx, e.timeout)
 	defer cancel()
 	w := &jobWait{fire: fire, lane: e.lane}
 	holds, left := w.look(s)
-	var silent error // why nothing newer is known
+	var silent error // the reason if the status is outdated
 	for {
 		now, err := d.status(limit, e.service, e.job)
 		if errors.Is(err, job.ErrNoJob) {
@@ -84,7 +84,7 @@ func (a *app) waitForRun(ctx context.Context, d *jobDesk, e jobEdit, s *JobStatu
 		case err == nil:
 			s, silent = now, nil
 			holds, left = w.look(s)
-		case limit.Err() == nil: // Nacos may be back before that
+		case limit.Err() == nil: // Nacos may become available again before the timeout
 			silent = err
 		}
 		switch {
@@ -111,13 +111,15 @@ func (a *app) waitForRun(ctx context.Context, d *jobDesk, e jobEdit, s *JobStatu
 	}
 }
 
-// A look at a job is a request for each item: the more there are, the rarer it is.
+// Each check of a job needs one request per shard. Therefore the interval grows with the number of
+// shards.
 const (
 	lookEvery = 500 * time.Millisecond
 	lookEach  = 5 * time.Millisecond
 )
 
-// runHeld is a wait for a run that was given up. Programs see it as any other wait.
+// runHeld reports that the wait for a run was given up. It wraps a [store.WaitError], so that
+// callers can handle it like any other wait.
 type runHeld struct {
 	text string
 	wait *store.WaitError
@@ -145,5 +147,5 @@ func newRunHeld(e jobEdit, after time.Duration, nobody []string, holds []store.H
 // Error implements error.
 func (r *runHeld) Error() string { return r.text }
 
-// Unwrap returns the wait.
+// Unwrap returns the [store.WaitError].
 func (r *runHeld) Unwrap() error { return r.wait }

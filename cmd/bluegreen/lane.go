@@ -2,21 +2,22 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func (a *app) laneCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "lane", Short: "Run some services in versions of their own, for some requests", Args: only,
-		Long: `A lane is some services in versions of their own beside everybody else's: a feature under
-test. Only these are deployed, with BLUE_GREEN_LANE set to the lane's name. A request that
-is in the lane goes to them, and to the others' usual instances for everything else.`,
+		Use: "lane", Short: "Run other versions of some services for selected requests", Args: only,
+		Long: `A lane has its own versions of some services, for example to test a feature. Deploy only
+these services, with BLUE_GREEN_LANE set to the name of the lane. Requests in the lane
+reach them, and the usual instances of all other services.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(a.laneSetCommand(), a.laneListCommand(), a.laneEndCommand(), a.laneHeaderCommand())
@@ -29,39 +30,44 @@ func (a *app) laneSetCommand() *cobra.Command {
 	var when string
 	var f laneFlags
 	set := &cobra.Command{
-		Use: "set LANE SERVICE...", Short: "Open a lane for these services, or change it",
-		Long: `Set opens a lane for the services that are deployed in it, or changes one that is open.
-Requests enter it by the header of bluegreen lane header, where they begin in a process of
-the lane, or by their attributes: --for user=ann,bob, or conditions from a file.
+		Use: "set LANE SERVICE...", Short: "Open or change a lane",
+		Long: `Set opens a lane for the services that are deployed in it, or changes an open lane. Requests
+enter the lane by the header of "bluegreen lane header", if they start in a process of the
+lane, or by their attributes: --for user=ann,bob, or conditions from a file.
 
-Where the services consume messages of RocketMQ, those of the lane go to its processes from
-now on.`,
+From now on, processes of the lane also consume its RocketMQ messages.`,
 		Args: oneOr("LANE", 1+maxLaneServices),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			l.Services = args[1:]
+			l.Services = value.Names(strings.Join(args[1:], " "))
 			for _, one := range who {
-				name, values, ok := strings.Cut(one, "=")
-				if !ok || name == "" || values == "" {
+				name, list, _ := strings.Cut(one, "=")
+				name, values := strings.TrimSpace(name), value.List(list)
+				if name == "" || len(values) == 0 {
 					return usagef("--for %q: want attribute=value[,value]", one)
 				}
-				l.When = append(l.When, sdk.Condition{Attribute: name, In: strings.Split(values, ",")})
+				l.When = append(l.When, sdk.Condition{Attribute: name, In: values})
 			}
 			if when != "" {
-				text, err := os.ReadFile(when)
+				text, err := a.readText(when)
 				if err != nil {
 					return err
 				}
-				more, err := store.ParseConditions(string(text))
+				more, err := store.ParseConditions(text)
 				if err != nil {
-					return usageError{err}
+					return usageError{fmt.Errorf("%s: %w", when, err)}
 				}
 				l.When = append(l.When, more...)
 			}
 			return a.withStore(cmd.Context(), func(s *store.Store, c *Connection) error {
-				unknown, err := s.SetLane(cmd.Context(), args[0], l)
-				if len(unknown) > 0 {
-					fmt.Fprintf(a.streams.Err, "lane %s: nobody has heard of %s yet\n", args[0], strings.Join(unknown, ", "))
+				reports, err := s.Agents(cmd.Context())
+				if err == nil {
+					err = handover.CheckLane(reports, args[0], l.Services...)
 				}
+				if err != nil {
+					return notHandedOver(err)
+				}
+				unknown, err := s.SetLane(cmd.Context(), args[0], l)
+				a.warnUnknown(cmd.Context(), s, "lane "+args[0], unknown...)
 				if err != nil {
 					return err
 				}
@@ -73,19 +79,19 @@ now on.`,
 			})
 		},
 	}
-	set.Flags().StringVar(&l.Parent, "parent", "", "another lane, which serves what this one does not")
-	set.Flags().StringArrayVar(&who, "for", nil, "who enters: attribute=value[,value]; several have to hold")
-	set.Flags().StringVar(&when, "when", "", "file with conditions, as those of gray rules")
+	set.Flags().StringVar(&l.Parent, "parent", "", "lane that serves requests for services missing in this one")
+	set.Flags().StringArrayVar(&who, "for", nil, "requests that enter: attribute=value[,value]; several conditions must all match")
+	set.Flags().StringVar(&when, "when", "", "file with conditions, in the format of gray rules")
 	f.define(set.Flags())
 	return set
 }
 
-// maxLaneServices bounds the command line, not the lane.
+// maxLaneServices limits the number of arguments, not the size of a lane.
 const maxLaneServices = 256
 
 func (a *app) laneListCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "Show the lanes and who is in them", Args: only,
+		Use: "list", Short: "List the lanes and their processes", Args: only,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
 				lanes, err := s.Lanes(cmd.Context())
@@ -137,12 +143,13 @@ func (a *app) showLane(l *store.LaneView) {
 func (a *app) laneEndCommand() *cobra.Command {
 	var f laneFlags
 	end := &cobra.Command{
-		Use: "end LANE", Short: "Close a lane, wait until nothing is left of it, and forget it",
-		Long: `End lets no further request into the lane and waits until the last one in it has ended,
-and until its consumer groups have handled what is theirs; these are deleted then. Now the
-lane's processes can be stopped: it says so, waits for that too, and forgets the lane.
+		Use: "end LANE", Short: "Close a lane, wait until it is empty, and delete it",
+		Long: `End accepts no more requests into the lane. It waits for the in-flight requests, and until
+the consumer groups of the lane have handled their messages; it then deletes the groups.
+After that it asks you to stop the processes of the lane, waits for their end, and deletes
+the lane.
 
-A command that gave up is called again. With delayed messages that may be hours later.`,
+If the command gives up, call it again. Delayed messages can take hours.`,
 		Args: args("LANE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.timeout, f.settle = a.waits.timeout, a.waits.settle
@@ -164,10 +171,10 @@ A command that gave up is called again. With delayed messages that may be hours 
 
 func (a *app) laneHeaderCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "header [NAME]", Short: "Say in which header requests ask for a lane",
-		Long: `Header says in which header requests ask for a lane where they begin, and in which they are
-told on to proxies that route by it, such as Envoy. Whoever can set it chooses his lane.
-Without a name there is none.`,
+		Use: "header [NAME]", Short: "Show or set the header that selects a lane",
+		Long: `Header sets the HTTP header by which new requests select a lane. Processes also send it with
+outgoing requests, for proxies that route by it, such as Envoy. Anybody who can set the
+header can select a lane. Without a name the command removes the header.`,
 		Args: upTo(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {

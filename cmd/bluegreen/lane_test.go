@@ -21,9 +21,12 @@ func TestLane(t *testing.T) {
 		d.fails("lane set f-1 order --parent f-0", exitError, `there is no lane "f-0"`)
 		d.fails("lane set f-1 order --when "+never, exitError, "can never match")
 		d.fails("lane set f-1 order --for user", exitUsage, "want attribute=value")
-		if code, _, stderr := d.run("lane set f-1 order coupon --for user=ann,bob"); code != exitOK || !strings.Contains(stderr, "nobody has heard of coupon yet") {
-			t.Errorf("a lane with a new service: exit %d, %s", code, stderr)
+		d.must("channel create idle --services basket")
+		if code, _, errs := d.run("lane set f-1 basket"); code != exitOK || errs != "" {
+			t.Errorf("a lane with a service of an idle channel: exit %d, %s", code, errs)
 		}
+		d.fails("lane set f-1 ordr --for user=ann,bob", exitOK, `warning: lane f-1: "ordr" is in no channel and has no process yet; did you mean order?`)
+		d.fails("lane set f-1 order coupon --for user=ann,bob", exitOK, `warning: lane f-1: "coupon" is in no channel and has no process yet`)
 		d.must("lane set f-2 payment --parent f-1")
 		d.fails("lane set f-1 order --parent f-2", exitError, "its own parent")
 		got := d.must("lane list")

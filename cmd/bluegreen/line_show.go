@@ -17,7 +17,7 @@ import (
 func (a *app) lineListCommand() *cobra.Command {
 	var f lineFlags
 	return &cobra.Command{
-		Use: "list", Short: "List the lines, with what new units take", Args: args(),
+		Use: "list", Short: "List the lines and the sets that new units use", Args: args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.withLines(cmd.Context(), &f, func(l *lines.Lines, _ *store.Store) error {
 				names, err := l.Names(cmd.Context())
@@ -44,7 +44,7 @@ func (a *app) lineListCommand() *cobra.Command {
 	}
 }
 
-// LineStatus is a line with its processes, as line show prints it for programs.
+// LineStatus is the output of line show in JSON and YAML: a line with its processes.
 type LineStatus struct {
 	*line.Line
 
@@ -54,9 +54,10 @@ type LineStatus struct {
 func (a *app) lineShowCommand() *cobra.Command {
 	var f lineFlags
 	return f.addNotes(&cobra.Command{
-		Use: "show LINE", Short: "Show a line: its sets, who takes them, and which process has units on them",
-		Long: `Show prints the sets of a line, how many new units take each, and how many run on it as the
-processes have told last. Those that are gone and may have left units are named, too.`,
+		Use: "show LINE", Short: "Show a line: its sets, their percentages, and the processes that use them",
+		Long: `Show prints the sets of a line, the percentage of new units for each, and the number of
+running units in the latest reports. It also names vanished processes that may have left
+units.`,
 		Args: args("LINE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withLines(cmd.Context(), &f, func(l *lines.Lines, _ *store.Store) error {
@@ -78,7 +79,7 @@ processes have told last. Those that are gone and may have left units are named,
 	})
 }
 
-// lineText is a line in one line.
+// lineText returns the state of a line of version sets as one line of text.
 func lineText(l *line.Line) string {
 	text := fmt.Sprintf("%s  revision %d  ", l.Name, l.Revision)
 	switch l.Percent {
@@ -88,7 +89,7 @@ func lineText(l *line.Line) string {
 			text += ", before " + l.Previous
 		}
 	case 0:
-		text += fmt.Sprintf("all new units take %s, nobody %s", l.Previous, l.Current)
+		text += fmt.Sprintf("all new units use %s, none %s", l.Previous, l.Current)
 	default:
 		text += fmt.Sprintf("%v%% of new units take %s, the others %s", l.Percent, l.Current, l.Previous)
 	}
@@ -111,7 +112,7 @@ func lineStatus(l *line.Line, processes []lines.Process) string {
 	for _, s := range l.Sets {
 		taken := fmt.Sprintf("%v%%", l.PercentOf(s.Name))
 		if s.Closed > 0 {
-			taken = fmt.Sprintf("nobody since revision %d", s.Closed)
+			taken = fmt.Sprintf("none since revision %d", s.Closed)
 		}
 		rows = append(rows, []string{s.Name, taken, fmt.Sprint(units[s.Name]), stamp(s.At), dash(s.By), pairs(s.Values, "%s=%s")})
 	}
@@ -131,7 +132,7 @@ func lineStatus(l *line.Line, processes []lines.Process) string {
 	return b.String()
 }
 
-// pairs prints a map in the order of its keys.
+// pairs formats a map in the order of its keys.
 func pairs[V any](m map[string]V, format string) string {
 	parts := make([]string, 0, len(m))
 	for _, name := range slices.Sorted(maps.Keys(m)) {
@@ -140,7 +141,7 @@ func pairs[V any](m map[string]V, format string) string {
 	return strings.Join(parts, " ")
 }
 
-// LineChoice is what line explain prints for programs.
+// LineChoice is the output of line explain in JSON and YAML.
 type LineChoice struct {
 	line.Choice
 
@@ -151,9 +152,9 @@ func (a *app) lineExplainCommand() *cobra.Command {
 	var given []string
 	var at string
 	cmd := &cobra.Command{
-		Use: "explain LINE", Short: "Explain which set a new unit takes, by the functions that processes use",
-		Long: `Explain prints the set that a unit with the attributes would take now, and holds every rule
-against it, with the values that each condition sees.`,
+		Use: "explain LINE", Short: "Explain which set a new unit uses",
+		Long: `Explain prints the set that a new unit with these attributes would use, and checks each rule
+with the values that its conditions read. It calls the functions that processes use.`,
 		Args: args("LINE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			request, err := requestOf(given, at)
@@ -183,14 +184,14 @@ against it, with the values that each condition sees.`,
 			})
 		},
 	}
-	cmd.Flags().StringArrayVar(&given, "attribute", nil, "what the unit has: name=value; may be repeated")
-	cmd.Flags().StringVar(&at, "at", "", "when the unit begins, as in RFC 3339 (default now)")
+	cmd.Flags().StringArrayVar(&given, "attribute", nil, "attribute of the unit: name=value; repeatable")
+	cmd.Flags().StringVar(&at, "at", "", "start time of the unit, as in RFC 3339 (default now)")
 	return cmd
 }
 
 func (a *app) lineHistoryCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "history LINE", Short: "List who published what, when and why", Args: args("LINE"),
+		Use: "history LINE", Short: "List all changes of a line, with author, time and reason", Args: args("LINE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
 				all, err := s.History(cmd.Context(), lines.HistoryOf(args[0]))

@@ -1,14 +1,38 @@
 package main
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/lines"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
-// The release of docs/lines.md, command by command.
+// TestLineWithLateProcesses: a published step is printed even if some processes do not follow yet.
+// The JSON form has only the error, because the output is one document.
+func TestLineWithLateProcesses(t *testing.T) {
+	now, late := &line.Line{Name: "spark", Revision: 5, Current: "3.5", Percent: 100}, &lines.HeldError{}
+	for _, tt := range []struct {
+		err    error
+		output string
+		want   string
+	}{
+		{nil, "", "spark  revision 5  all new units take 3.5\n"},
+		{late, "", "spark  revision 5  all new units take 3.5\n"},
+		{late, "json", ""},
+		{errors.New("refused"), "", ""},
+	} {
+		var out strings.Builder
+		a := &app{streams: Streams{Out: &out}, output: tt.output}
+		if err := a.moved(now, tt.err); !errors.Is(err, tt.err) || out.String() != tt.want {
+			t.Errorf("%T as %q: printed %q and returned %T, want %q", tt.err, tt.output, out.String(), err, tt.want)
+		}
+	}
+}
+
+// TestLine executes the commands of the release in docs/version-sets.md.
 func TestLine(t *testing.T) {
 	gray := file(t, "gray.yaml", "key: tenant\nentry:\n  - {name: own, take: current, when: [{attribute: tenant, in: [own]}]}\n")
 	bad := file(t, "bad.yaml", "key: tenant\nentry:\n  - {name: own, take: blue, when: [{attribute: tenant, in: [own]}]}\n")
@@ -32,7 +56,7 @@ func TestLine(t *testing.T) {
 		if got := d.must("line gray spark"); !strings.Contains(got, "take: current") {
 			t.Errorf("gray: %s", got)
 		}
-		if got := d.must("line swap spark 3.5"); got != "spark  revision 4  all new units take 3.4, nobody 3.5\n" {
+		if got := d.must("line swap spark 3.5"); got != "spark  revision 4  all new units use 3.4, none 3.5\n" {
 			t.Errorf("swap: %s", got)
 		}
 		if got := d.must("line percent spark 20"); got != "spark  revision 5  20% of new units take 3.5, the others 3.4\n" {
@@ -48,12 +72,12 @@ func TestLine(t *testing.T) {
 		d.fails("line lift spark", exitUsage, "--note is missing")
 		d.must("line lift spark --note fixed")
 		d.must("line percent spark 100")
-		if got := d.must("line show spark"); !strings.Contains(got, "3.4  nobody since revision 8  1 ") || !strings.Contains(got, "gateway host:104 [boot4]  revision 8  3.4: 1") {
+		if got := d.must("line show spark"); !strings.Contains(got, "3.4  none since revision 8  1 ") || !strings.Contains(got, "gateway host:104 [boot4]  revision 8  3.4: 1") {
 			t.Errorf("show:\n%s", got)
 		}
 		d.fails("line retire spark 3.4", exitHeld, "gateway/neutral host:104 [boot4] busy with 1 units on 3.4")
 		d.fails("line retire spark 3.4 --over boot4", exitUsage, "--note is missing")
-		d.fails("line retire spark 3.4 --over boot4 --note dead", exitHeld, "[boot4] busy") // it is not
+		d.fails("line retire spark 3.4 --over boot4 --note dead", exitHeld, "[boot4] busy") // the process is not dead
 		unit.End()
 		if got := d.must("line retire spark 3.4 --wait 1m"); got != "spark  revision 9  all new units take 3.5\n" {
 			t.Errorf("retire: %s", got)
@@ -67,7 +91,7 @@ func TestLine(t *testing.T) {
 		}
 		d.must("lint")
 		d.memory.Put("bluegreen.line.spark", "line: [")
-		d.fails("lint", exitLint, "bluegreen.line.spark: line spark: invalid document", "bluegreen line repair spark")
+		d.fails("lint", exitLint, "bluegreen.line.spark: line spark: line 1: invalid document", "bluegreen line repair spark")
 		d.fails("line percent spark 20", exitError, "invalid document")
 		d.must("line repair spark")
 		d.memory.Put("bluegreen.line.spark", "")

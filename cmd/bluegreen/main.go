@@ -1,7 +1,7 @@
-// Command bluegreen moves the channels of blue-green releases: it publishes their
-// rules in Nacos one safe step at a time and waits until every process follows.
+// Command bluegreen controls blue-green releases. It publishes the rules of a release in Nacos, one
+// safe step at a time, and waits until every process follows them.
 //
-// Run bluegreen --help for the commands, the environment and the exit codes.
+// Run bluegreen --help for the commands, the environment variables and the exit codes.
 package main
 
 import (
@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// terminal returns how to ask for the size if a file is a terminal that moves its
-// cursor when told.
+// terminal returns a function that returns the size of the terminal f. It returns nil if f is not a
+// terminal that supports cursor movement.
 func terminal(f *os.File) func() (columns, rows int) {
 	info, err := f.Stat()
 	if err != nil || info.Mode()&os.ModeCharDevice == 0 || os.Getenv("TERM") == "dumb" || os.Getenv("TERM") == "" {

@@ -1,19 +1,61 @@
 package main
 
 import (
+	"bytes"
 	"context"
+	"flag"
 	"os"
+	"os/exec"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
-// beCommand makes the test binary the command itself, for scripts that call it.
+// beCommand is an environment variable that makes the test binary behave like the command, for
+// scripts that call it.
 const beCommand = "BLUE_GREEN_TEST_COMMAND"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(beCommand) != "" {
 		os.Exit(Run(context.Background(), Streams{Out: os.Stdout, Err: os.Stderr}, os.Args[1:]))
 	}
+	_ = flag.Set("test.parallel", "8") // parallel tests wait most of the time
 	leakcheck.Main(m)
+}
+
+// apartEnv is the environment variable with the name of the test that apart has started in this
+// process.
+const apartEnv = "BLUE_GREEN_TEST_APART"
+
+// apart runs a test that needs real time in a separate process, in parallel with others. Clients of
+// nacos-sdk-go share limits and connections within a process.
+func apart(t *testing.T, test func(t *testing.T)) {
+	t.Helper()
+	if os.Getenv(apartEnv) == t.Name() {
+		test(t)
+		return
+	}
+	if testing.Short() {
+		t.Skip("takes seconds of real time")
+	}
+	t.Parallel()
+	const tries = 5
+	for i := 1; ; i++ {
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=10m")
+		cmd.Env = append(os.Environ(), apartEnv+"="+t.Name())
+		out, err := cmd.CombinedOutput()
+		t.Logf("%s", out)
+		if err == nil {
+			return
+		}
+		if i == tries || !crashedInNacos(out) {
+			t.Fatal(err)
+		}
+	}
+}
+
+// crashedInNacos reports whether a known data race in nacos-sdk-go has crashed the process: a
+// client that is closed writes its map of connections while other clients read it.
+func crashedInNacos(output []byte) bool {
+	return bytes.Contains(output, []byte("fatal error: concurrent map")) && bytes.Contains(output, []byte("nacos-sdk-go/v2/common/remote/rpc."))
 }

@@ -20,14 +20,14 @@ import (
 func (a *app) metricsCommand() *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
-		Use: "metrics", Short: "Serve channels, releases and crossings to Prometheus, until interrupted",
-		Long: `Metrics serves /metrics: every channel with its release, as "get" shows it. Nacos is
-asked when somebody scrapes, at most every five seconds. It changes nothing, but that it
-revokes a certificate that does not hold any more, as every command does that sees it.
+		Use: "metrics", Short: "Serve metrics of channels, releases and cross-colour calls to Prometheus",
+		Long: `Metrics serves /metrics with all channels and releases. It reads Nacos when Prometheus asks,
+at most every five seconds. It publishes nothing, except that it revokes a certificate that
+is no longer valid, as all commands do.
 
-It also takes traces at /v1/traces, by OTLP over HTTP, and counts the crossings in them,
-as check-traces does. Have the OpenTelemetry Collector send them here beside their
-backend. One process has to get all spans of a trace.`,
+It also accepts traces at /v1/traces (OTLP over HTTP) and counts the cross-colour calls in
+them, as check-traces does. Configure the OpenTelemetry Collector to send its traces here,
+too. One process must receive all spans of a trace.`,
 		Args: args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.withStore(cmd.Context(), func(_ *store.Store, c *Connection) error {
@@ -62,7 +62,7 @@ func (a *app) serveMetrics(ctx context.Context, listen string, backend store.Bac
 	mux.Handle("GET /metrics", exporter)
 	mux.Handle(receiver.Path, traces)
 	srv := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
-	stop := context.AfterFunc(ctx, func() { _ = srv.Close() }) // a scrape that is cut is made up for by the next
+	stop := context.AfterFunc(ctx, func() { _ = srv.Close() }) // the next scrape makes up for an interrupted one
 	defer stop()
 	if err := srv.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return err
@@ -70,11 +70,11 @@ func (a *app) serveMetrics(ctx context.Context, listen string, backend store.Bac
 	return nil
 }
 
-// maxSaid bounds what sayOnce remembers.
+// maxSaid is the maximum number of events that sayOnce remembers.
 const maxSaid = 1000
 
-// sayOnce passes each event on once: who may not write in Nacos sees a certificate
-// revoked at each reading.
+// sayOnce passes each event on only once. Without permission to write in Nacos, each reading would
+// report the same revoked certificate.
 func sayOnce(say func(store.Event)) func(store.Event) {
 	said := map[string]bool{}
 	return func(e store.Event) {
@@ -90,10 +90,11 @@ func sayOnce(say func(store.Event)) func(store.Event) {
 	}
 }
 
-// sayEvery is the least time between two crossings that are printed.
+// sayEvery is the minimum time between two printed cross-colour calls.
 const sayEvery = time.Second
 
-// sayCrossing prints crossings that are not allowed, with their way, but no flood.
+// sayCrossing returns a function that prints cross-colour calls that are not allowed, with their
+// path. It prints at most one per sayEvery.
 func (a *app) sayCrossing() func(crossings.Crossing) {
 	var last atomic.Int64
 	return func(x crossings.Crossing) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -17,13 +16,15 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/input/address"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// mqFlags say which subscriptions are meant, and where their brokers are.
+// mqFlags selects subscriptions and their brokers.
 type mqFlags struct {
 	brokerFlags
 
@@ -31,26 +32,41 @@ type mqFlags struct {
 	timeout, settle time.Duration
 }
 
-// brokerFlags say where RocketMQ is, and who asks.
+// brokerFlags contains the addresses of RocketMQ and the credentials.
 type brokerFlags struct {
 	names string
 	user  primitive.Credentials
 }
 
 func (f *brokerFlags) define(flags *pflag.FlagSet) {
-	flags.StringVar(&f.names, "name-server", env("BLUE_GREEN_ROCKETMQ_NAMESRV", env("NAMESRV_ADDR", "127.0.0.1:9876")), "host:port[,host:port] of RocketMQ's name servers")
+	flags.StringVar(&f.names, "name-server", env("BLUE_GREEN_ROCKETMQ_NAMESRV", env("NAMESRV_ADDR", "127.0.0.1:9876")), "host:port[;host:port] of RocketMQ's name servers")
 	flags.StringVar(&f.user.AccessKey, "mq-access-key", env("BLUE_GREEN_ROCKETMQ_ACCESS_KEY", ""), "access key of RocketMQ")
 	flags.StringVar(&f.user.SecretKey, "mq-secret-key", "", "secret key (better: BLUE_GREEN_ROCKETMQ_SECRET_KEY)")
 }
 
 func (f *brokerFlags) credentials() primitive.Credentials {
 	user := f.user
-	user.SecretKey = cmp.Or(user.SecretKey, os.Getenv("BLUE_GREEN_ROCKETMQ_SECRET_KEY"))
+	user.SecretKey = cmp.Or(user.SecretKey, value.Getenv("BLUE_GREEN_ROCKETMQ_SECRET_KEY"))
 	return user
 }
 
-// Brokers opens what answers for the message brokers behind some name servers, and
-// returns what closes it.
+// nameServerPort is the default port of RocketMQ's name servers.
+const nameServerPort = 9876
+
+// servers returns the addresses of the name servers in the form that clients dial.
+func (f *brokerFlags) servers() ([]string, error) {
+	all, err := address.HostPorts(f.names, nameServerPort)
+	if err == nil && len(all) == 0 {
+		err = errors.New("there is none")
+	}
+	if err != nil {
+		return nil, usagef("name servers of RocketMQ (--name-server, NAMESRV_ADDR): %w", err)
+	}
+	return all, nil
+}
+
+// Brokers connects to the message brokers behind the name servers. The returned function closes the
+// connection.
 type Brokers func(nameServers []string, user primitive.Credentials) (handover.Broker, func(), error)
 
 func openBrokers(nameServers []string, user primitive.Credentials) (handover.Broker, func(), error) {
@@ -63,28 +79,28 @@ func openBrokers(nameServers []string, user primitive.Credentials) (handover.Bro
 
 func (a *app) mqCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "mq", Short: "Hand subscriptions over from one consumer group to one for each colour, and back", Args: only,
+		Use: "mq", Short: "Migrate subscriptions from one consumer group to one for each colour, and back", Args: only,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(a.mqStatusCommand(),
-		a.mqStep("prepare", "Make the coloured groups, and wait until processes run them", `Prepare makes a group for each colour beside the base group of every subscription, with
-offsets at which they miss nothing, and waits until the processes run them. Messages
-still belong to the base group. It waits while a consumer without the SDK is in a base
-group: that one would go on to handle every message.`, (*handover.Handover).Prepare),
-		a.mqStep("commit", "Give messages to the groups by their colour from now on", `Commit gives new messages to the groups by their colour in CHANNEL, for all
-subscriptions at once. All of them have to be prepared. It waits until every group has
-members and every process follows, and names what is missing.`, (*handover.Handover).Commit),
-		a.mqStep("rekey", "Let messages go by the colours of CHANNEL, to which their services have moved", `Rekey is for services that belong to another channel than before: from now on the
-colour of a message in CHANNEL says which group it belongs to.`, (*handover.Handover).Rekey),
-		a.mqStep("retire", "Give new messages to one group again, and end the coloured ones when they are empty", `Retire gives new messages to the base groups, and waits until the coloured groups have
-nothing left: nothing in their queues, nothing to be tried again, nothing delayed. Then
-their members leave. With delayed messages that takes as long as the delay: call it
-again to go on.`, (*handover.Handover).Retire),
+		a.mqStep("prepare", "Create a consumer group for each colour, and wait for its members", `Prepare creates a consumer group for each colour next to the base group of every
+subscription. Their offsets are set so that no message is missed. It then waits until the
+processes have joined the groups. The base group still handles all messages. The command
+also waits while a base group has a member without the SDK, because that member would
+continue to handle every message.`, (*handover.Handover).Prepare),
+		a.mqStep("commit", "Route new messages to the groups by colour", `Commit routes new messages to the groups by their colour in CHANNEL, for all subscriptions
+at once. All of them must be prepared. It waits until every group has members and all
+processes follow, and names what is missing.`, (*handover.Handover).Commit),
+		a.mqStep("rekey", "Route messages by the colours of another channel", `Rekey is for services that have moved to another channel. From now on, the colour of a
+message in CHANNEL selects its group.`, (*handover.Handover).Rekey),
+		a.mqStep("retire", "Return to one consumer group, and delete the others when they are empty", `Retire routes new messages to the base groups. It waits until the coloured groups have no
+message left in their queues, for a retry, or with a delay. Then their members leave. With
+delayed messages this takes as long as the delay; run the command again to continue.`, (*handover.Handover).Retire),
 		a.mqLanesCommand())
 	return cmd
 }
 
-// addTo gives a command the flags.
+// addTo adds the flags to a command.
 func (f *mqFlags) addTo(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.target.Services, "service", nil, "services of the channel (default: all)")
@@ -93,15 +109,15 @@ func (f *mqFlags) addTo(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// step is one of the methods of a handover.
+// step is a method of [handover.Handover] that changes subscriptions.
 type step func(*handover.Handover, context.Context, handover.Target) ([]handover.Status, error)
 
 func (a *app) mqStep(name, short, long string, do step) *cobra.Command {
 	var f mqFlags
 	cmd := f.addTo(&cobra.Command{Use: name + " CHANNEL", Short: short, Long: long, Args: args("CHANNEL")})
-	cmd.Flags().DurationVar(&f.timeout, "timeout", 2*time.Minute, "limit of each wait")
+	cmd.Flags().DurationVar(&f.timeout, "timeout", 2*time.Minute, "time limit of each wait")
 	if name == "retire" {
-		cmd.Flags().DurationVar(&f.settle, "settle", handover.DefaultSettle, "how long a message can be under way to a broker")
+		cmd.Flags().DurationVar(&f.settle, "settle", handover.DefaultSettle, "longest time that a message needs to reach a broker")
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f.target.Channel = args[0]
@@ -116,7 +132,7 @@ func (a *app) mqStep(name, short, long string, do step) *cobra.Command {
 func (a *app) mqStatusCommand() *cobra.Command {
 	var f mqFlags
 	return f.addTo(&cobra.Command{
-		Use: "status CHANNEL", Short: "Show the subscriptions of a channel: their groups, members, and what waits", Args: args("CHANNEL"),
+		Use: "status CHANNEL", Short: "Show the consumer groups of a channel, their members and their backlog", Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.target.Channel = args[0]
 			return a.withHandover(cmd.Context(), &f, func(h *handover.Handover) error {
@@ -127,8 +143,11 @@ func (a *app) mqStatusCommand() *cobra.Command {
 	})
 }
 
-// withHandover connects to Nacos and the brokers, runs f and disconnects.
+// withHandover connects to Nacos and the brokers, calls do, and disconnects.
 func (a *app) withHandover(ctx context.Context, f *mqFlags, do func(*handover.Handover) error) error {
+	if len(f.target.Services) > 0 {
+		a.named["service"] = f.target.Services
+	}
 	return a.withStore(ctx, func(s *store.Store, c *Connection) error {
 		var opts []handover.Option
 		if f.timeout > 0 {
@@ -138,13 +157,18 @@ func (a *app) withHandover(ctx context.Context, f *mqFlags, do func(*handover.Ha
 	})
 }
 
-// handOver connects to the brokers, runs f and disconnects.
+// handOver connects to the brokers, calls do, and disconnects.
 func (a *app) handOver(s *store.Store, c *Connection, f *brokerFlags, do func(*handover.Handover) error, opts ...handover.Option) error {
 	open := c.Brokers
 	if open == nil {
 		open = openBrokers
 	}
-	broker, end, err := open(strings.Split(f.names, ","), f.credentials())
+	servers, err := f.servers()
+	if err != nil {
+		return err
+	}
+	a.pulse.at("asking RocketMQ at "+strings.Join(servers, ","), 0)
+	broker, end, err := open(servers, f.credentials())
 	if err != nil {
 		return usageError{err}
 	}
@@ -156,7 +180,7 @@ func (a *app) handOver(s *store.Store, c *Connection, f *brokerFlags, do func(*h
 	return do(handover.New(s, broker, opts...))
 }
 
-// onlyLooks are brokers on which nothing is changed.
+// onlyLooks is a broker for dry runs: it omits all changes.
 type onlyLooks struct{ handover.Broker }
 
 // Prepare implements [handover.Broker].
@@ -171,7 +195,7 @@ func (onlyLooks) PrepareLane(context.Context, string, ...mq.Subscription) error 
 // EndLane implements [handover.LaneBroker].
 func (onlyLooks) EndLane(context.Context, string, ...mq.Subscription) error { return nil }
 
-// handingOver says what a step is at, each thing once.
+// handingOver returns a function that prints the progress of a step. It prints each line only once.
 func (a *app) handingOver() func(handover.Event) {
 	said := map[string]bool{}
 	return func(e handover.Event) {
@@ -197,7 +221,7 @@ func (a *app) handingOver() func(handover.Event) {
 	}
 }
 
-// handedOver prints how subscriptions are.
+// handedOver prints the state of subscriptions.
 func (a *app) handedOver(all []handover.Status, err error) error {
 	switch {
 	case err != nil:
@@ -212,8 +236,8 @@ func (a *app) handedOver(all []handover.Status, err error) error {
 	return nil
 }
 
-// notHandedOver makes an error of the command's own of a wait that was given up, and of a
-// step that cannot be taken.
+// notHandedOver converts the errors of package handover to errors that have their own exit codes: a
+// wait that was given up, and a step that is not possible.
 func notHandedOver(err error) error {
 	if held, ok := errors.AsType[*handover.HeldError](err); ok {
 		w := &store.WaitError{What: held.What, After: held.After, Cause: held.Cause}
@@ -228,10 +252,10 @@ func notHandedOver(err error) error {
 	return err
 }
 
-// refused is a step that the state of the subscriptions forbids.
+// refused reports that the present state does not allow a step.
 type refused struct{ error }
 
-// Unwrap returns what forbids it.
+// Unwrap returns the reason.
 func (r *refused) Unwrap() error { return r.error }
 
 func writeSubscriptions(out io.Writer, all []handover.Status) {
@@ -256,7 +280,7 @@ func writeSubscriptions(out io.Writer, all []handover.Status) {
 	}
 }
 
-// members says in short who runs a group, and what waits there.
+// members summarizes the members of a group and its waiting messages.
 func members(g *handover.Group) string {
 	if len(g.Missing) > 0 {
 		return "-"

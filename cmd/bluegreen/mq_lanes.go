@@ -15,10 +15,10 @@ import (
 func (a *app) mqLanesCommand() *cobra.Command {
 	var f laneFlags
 	cmd := &cobra.Command{
-		Use: "lanes", Short: "Give lanes the consumer groups that they need now, and show them", Args: only,
-		Long: `Lanes does for all lanes what lane set does for messages: those of a lane go to its own
-processes. It is for subscriptions that came after the lane, and for one that was opened
-while RocketMQ could not be reached. It shows the groups with who runs them.`,
+		Use: "lanes", Short: "Create the consumer groups that lanes need, and show them", Args: only,
+		Long: `Lanes creates the consumer groups of all lanes, as "lane set" does for one. Use it for
+subscriptions that are newer than the lane, or if RocketMQ was not available when the lane
+was opened. It shows the groups and their members.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.withStore(cmd.Context(), func(s *store.Store, c *Connection) error {
 				if err := a.laneMessages(cmd.Context(), s, c, &f); err != nil {
@@ -42,7 +42,7 @@ while RocketMQ could not be reached. It shows the groups with who runs them.`,
 	return cmd
 }
 
-// laneFlags say where the brokers of messages in lanes are, and how long to wait.
+// laneFlags contains the addresses of the brokers for messages in lanes, and the time limits.
 type laneFlags struct {
 	brokerFlags
 
@@ -51,7 +51,7 @@ type laneFlags struct {
 
 func (f *laneFlags) define(flags *pflag.FlagSet) {
 	f.brokerFlags.define(flags)
-	flags.DurationVar(&f.timeout, "timeout", 2*time.Minute, "limit of each wait")
+	flags.DurationVar(&f.timeout, "timeout", 2*time.Minute, "time limit of each wait")
 }
 
 func (a *app) showLaneGroups(all []handover.LaneStatus) {
@@ -71,8 +71,9 @@ func (a *app) showLaneGroups(all []handover.LaneStatus) {
 	table(a.streams.Out, rows)
 }
 
-// laneMessages gives messages to lanes as these are now, and waits for the end of those that
-// are named and closed. Without consumers it asks no broker.
+// laneMessages creates the consumer groups that the lanes need now. For the lanes in ending, which
+// are closed, it waits until their groups are empty and ends them. If no process consumes messages,
+// it sends no requests to the brokers.
 func (a *app) laneMessages(ctx context.Context, s *store.Store, c *Connection, f *laneFlags, ending ...string) error {
 	return a.handOver(s, c, &f.brokerFlags, func(h *handover.Handover) error {
 		err := h.Lanes(ctx)

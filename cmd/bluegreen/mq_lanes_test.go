@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// TestLaneProcesses is no test of its own: see beside.
+// TestLaneProcesses is not a test of its own. Other tests run it in a helper process.
 func TestLaneProcesses(t *testing.T) {
 	nacosAddr, nameServer, _ := strings.Cut(role(t), " ")
 	if nacosAddr == "" {
@@ -24,7 +24,7 @@ func TestLaneProcesses(t *testing.T) {
 	consume(t, process(t, nacosAddr, "stock", sdk.Neutral), nameServer)
 	lane := processOf(t, nacosAddr, sdk.Identity{Service: "stock", Lane: "f-1", Host: "desk", PID: 2})
 	history := consume(t, lane, nameServer)
-	for _, begun := range []bool{true, false} { // it is stopped when its messages are over
+	for _, begun := range []bool{true, false} { // the process stops after the lane has no messages left
 		for hasLane(history) != begun {
 			<-time.After(10 * time.Millisecond)
 		}
@@ -39,11 +39,10 @@ func hasLane(history *mq.Follower) bool {
 	return len(history.History().Lanes(mq.Subscription{Group: "stock", Topic: "orders"})) > 0
 }
 
-// Messages are part of what the commands for lanes do, with real consumers.
-func TestLaneMessagesByCommand(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes seconds of real time")
-	}
+// The commands for lanes also move the messages of a lane, with real consumers.
+func TestLaneMessagesByCommand(t *testing.T) { apart(t, testLaneMessagesByCommand) }
+
+func testLaneMessagesByCommand(t *testing.T) {
 	rlog.SetLogLevel("fatal")
 	srv := devstack.RunT(t)
 	broker := devmq.RunT(t, devmq.WithTopic("orders", 2), devmq.WithGroup("stock"), devmq.WithDelayLevels(time.Hour))
@@ -51,7 +50,7 @@ func TestLaneMessagesByCommand(t *testing.T) {
 	c := console{t, []string{"--nacos", srv.Addr()}}
 	c.says("settings --jitter-max 10ms", exitOK)
 	c.says("mq lanes", exitOK, "no lane has a service that consumes messages")
-	c.says("lane set f-1 stock", exitOK, "nobody has heard of stock yet")
+	c.says("lane set f-1 stock", exitOK, `"stock" is in no channel and has no process yet`)
 	beside(t, "TestLaneProcesses", srv.Addr()+" "+broker.NameServerAddr())
 	c.comes("lint", "the consumers are there", func(_ int, said string) bool {
 		return strings.Contains(said, "its messages of stock@orders in lane f-1 do not go to the lane (bluegreen mq lanes)")

@@ -11,7 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// lintMessages finds what is wrong with the history of handovers.
+// lintMessages checks the history of consumer group migrations.
 func lintMessages(ctx context.Context, s *store.Store) ([]store.Finding, error) {
 	doc, err := s.Load(ctx, mq.DataID)
 	if err != nil {
@@ -32,10 +32,36 @@ func lintMessages(ctx context.Context, s *store.Store) ([]store.Finding, error) 
 	if err != nil {
 		return nil, err
 	}
-	return append(astray(history, rules), unserved(history, rules, agents)...), nil
+	return slices.Concat(astray(history, rules), unserved(history, rules, agents), uneven(rules, agents)), nil
 }
 
-// unserved finds subscriptions whose messages in a lane are not the lane's.
+// uneven returns a finding for each topic that only some members of a group subscribe to. Messages
+// of such a topic wait.
+func uneven(rules *sdk.Rules, agents []sdk.Report) (found []store.Finding) {
+	for _, ch := range rules.Channels() {
+		for _, u := range handover.FindUneven(agents, ch.Services) {
+			found = append(found, store.Finding{
+				Severity: store.Notice, Where: u.Service, Text: u.String(), Mend: "end the processes with the old code, or give the topic a group of its own",
+			})
+		}
+	}
+	return found
+}
+
+// warnUneven prints the findings of uneven for the channel's services before a step of a release.
+func (a *app) warnUneven(ctx context.Context, s *store.Store, channel string) {
+	rules, err := s.Rules(ctx)
+	if err != nil || rules.Channel(channel) == nil {
+		return // the step itself reports the error
+	}
+	agents, _ := s.Agents(ctx)
+	for _, u := range handover.FindUneven(agents, rules.Channel(channel).Services) {
+		fmt.Fprintf(a.streams.Err, "%s: %s\n", u.Service, u)
+	}
+}
+
+// unserved returns a finding for each subscription that does not deliver the messages of a lane to
+// the lane.
 func unserved(h *mq.History, rules *sdk.Rules, agents []sdk.Report) (found []store.Finding) {
 	all, err := handover.Unserved(rules, agents, h)
 	if err != nil {
@@ -49,8 +75,8 @@ func unserved(h *mq.History, rules *sdk.Rules, agents []sdk.Report) (found []sto
 	return found
 }
 
-// astray finds services whose messages go by the colours of a channel that they do not
-// belong to.
+// astray returns a finding if the messages of a service follow the colours of a channel that does
+// not contain the service.
 func astray(h *mq.History, rules *sdk.Rules) (found []store.Finding) {
 	told := map[string]bool{}
 	for _, e := range h.Entries {

@@ -6,7 +6,54 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/mq"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
+
+// subscriber is the part of a process that consumes topics in the group of its service.
+type subscriber struct {
+	group  string
+	topics []string
+}
+
+func (subscriber) Behind(*sdk.Channel) []string { return nil }
+
+func (s subscriber) Messages() sdk.Messages {
+	return sdk.Messages{Consumers: []sdk.Consumer{{Group: s.group, Topics: s.topics}}}
+}
+
+// The new code subscribes to one more topic than the old code of the same group.
+func TestOneMoreTopic(t *testing.T) {
+	release := planFile(t, manualPlan)
+	atDesk(t, func(t *testing.T, d *desk) {
+		for boot, topics := range map[string][]string{"boot0": {"orders", "refunds"}, "boot1": {"orders"}} {
+			d.clients[boot].AddPart(sdk.KindMQ, subscriber{"order", topics})
+			d.clients[boot].Recheck()
+		}
+		<-time.After(time.Minute)
+		d.must("channel create checkout --services order,payment")
+		d.must("activate checkout")
+		const want = "1 of 2 processes in group order do not subscribe to topic refunds"
+		for _, line := range []string{"lint", "plan " + release, "close checkout green"} {
+			if code, out, errs := d.run(line); !strings.Contains(out+errs, want) {
+				t.Errorf("%s: exit %d, want %q in\n%s%s", line, code, want, out, errs)
+			}
+		}
+	})
+}
+
+// If the name of a lane's consumer group would be too long, lane set returns an error and does not
+// open the lane.
+func TestLaneOfLongGroup(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		d.clients["boot0"].AddPart(sdk.KindMQ, subscriber{strings.Repeat("g", 107), []string{"orders"}})
+		d.clients["boot0"].Recheck()
+		<-time.After(time.Minute)
+		d.fails("lane set feature order", exitRefused, "__lane_feature", "RocketMQ allows 120")
+		if got := d.must("lane list"); got != "" {
+			t.Errorf("the lane is open: %s", got)
+		}
+	})
+}
 
 func TestLintMessages(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {

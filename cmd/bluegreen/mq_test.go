@@ -22,7 +22,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// TestMQProcesses is no test of its own: see beside.
+// TestMQProcesses is not a test of its own. Other tests run it in a helper process.
 func TestMQProcesses(t *testing.T) {
 	nacosAddr, nameServer, _ := strings.Cut(role(t), " ")
 	if nacosAddr == "" {
@@ -35,7 +35,7 @@ func TestMQProcesses(t *testing.T) {
 	untilDone()
 }
 
-// consume lets a process handle orders.
+// consume makes a process consume orders.
 func consume(t *testing.T, client *sdk.Client, nameServer string) *mq.Follower {
 	t.Helper()
 	history := mq.Follow(client)
@@ -74,12 +74,11 @@ func sendLate(t *testing.T, nameServer string, stamp mq.Stamp) {
 	}
 }
 
-// A subscription goes from one group to three and back by commands, with real
+// The commands migrate a subscription from one consumer group to three and back, with real
 // consumers.
-func TestHandoverByCommand(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes seconds of real time")
-	}
+func TestHandoverByCommand(t *testing.T) { apart(t, testHandoverByCommand) }
+
+func testHandoverByCommand(t *testing.T) {
 	rlog.SetLogLevel("fatal")
 	srv := devstack.RunT(t)
 	broker := devmq.RunT(t, devmq.WithTopic("orders", 2), devmq.WithGroup("stock"), devmq.WithDelayLevels(time.Hour))

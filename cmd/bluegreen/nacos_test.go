@@ -13,13 +13,15 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 var silent = slog.New(slog.DiscardHandler)
 
-// process starts one that follows and reports over Nacos.
+// process starts a process that follows the rules and reports over Nacos.
 func process(t *testing.T, addr, service string, color sdk.Color) *sdk.Client {
 	t.Helper()
 	return processOf(t, addr, sdk.Identity{Service: service, Color: color})
@@ -27,12 +29,22 @@ func process(t *testing.T, addr, service string, color sdk.Color) *sdk.Client {
 
 func processOf(t *testing.T, addr string, id sdk.Identity) *sdk.Client {
 	t.Helper()
+	return processWith(t, addr, nil, id)
+}
+
+// processWith starts a process that reports over Nacos. It reads its rules from source, or over
+// Nacos if source is nil.
+func processWith(t *testing.T, addr string, source sdk.Source, id sdk.Identity) *sdk.Client {
+	t.Helper()
 	id.Host, id.PID = "host", 1
 	n, err := nacos.Open(nacos.Config{Address: addr, Logger: silent, CacheDir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := sdk.NewClient(id, n,
+	if source == nil {
+		source = n
+	}
+	c, err := sdk.NewClient(id, source,
 		sdk.WithReporter(n.Reporter()), sdk.WithLogger(silent), sdk.WithLastGoodFile(""))
 	if err != nil {
 		t.Fatal(err)
@@ -48,11 +60,10 @@ func processOf(t *testing.T, addr string, id sdk.Identity) *sdk.Client {
 	return c
 }
 
-// The commands against a Nacos server, with processes that report over it.
-func TestOverNacos(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes seconds of real time")
-	}
+// TestOverNacos runs the commands against a Nacos server, with processes that report over it.
+func TestOverNacos(t *testing.T) { apart(t, testOverNacos) }
+
+func testOverNacos(t *testing.T) {
 	srv := devstack.RunT(t)
 	run := func(line string) (int, string, string) {
 		var out, errs bytes.Buffer
@@ -71,9 +82,9 @@ func TestOverNacos(t *testing.T) {
 	}
 	must("settings --jitter-max 0s")
 	for _, c := range sdk.Colors {
-		process(t, srv.Addr(), "order", c)
+		processWith(t, srv.Addr(), rulestest.SourceOf(srv), sdk.Identity{Service: "order", Color: c})
 	}
-	process(t, srv.Addr(), "gateway", sdk.Neutral)
+	process(t, srv.Addr(), "gateway", sdk.Neutral) // this process also reads the rules over Nacos
 	register(t, srv.Addr(), "order", map[string]string{"bg.service": "order", "bg.color": "green"})
 	must("channel create checkout --services order")
 	const fast = " --settle 100ms --quiet 300ms --poll 100ms --timeout 30s"
@@ -102,9 +113,11 @@ func TestOverNacos(t *testing.T) {
 	must("get checkout")
 }
 
-// TestZeroReachesCallers: one command, and no caller decides for the colour any more.
-// The log has how long that took; the limit is for busy machines.
-func TestZeroReachesCallers(t *testing.T) {
+// TestZeroReachesCallers checks that after one command no caller selects the colour for new
+// requests. The log contains the time until then.
+func TestZeroReachesCallers(t *testing.T) { apart(t, testZeroReachesCallers) }
+
+func testZeroReachesCallers(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, err := nacos.Open(nacos.Config{Address: srv.Addr(), Logger: silent, CacheDir: t.TempDir()})
 	if err != nil {
@@ -115,8 +128,8 @@ func TestZeroReachesCallers(t *testing.T) {
 	if err := s.SetJitter(t.Context(), 0); err != nil {
 		t.Fatal(err)
 	}
-	// Few, since nacos-sdk-go reads a document five times a second at most, whoever asks
-	// in the process. Real callers have one each.
+	// The test has few callers, because nacos-sdk-go reads a document at most five times a second
+	// per process. Real callers have a process each.
 	callers := []*sdk.Client{
 		process(t, srv.Addr(), "order", sdk.Blue), process(t, srv.Addr(), "order", sdk.Green), process(t, srv.Addr(), "gateway", sdk.Neutral),
 	}
@@ -126,38 +139,24 @@ func TestZeroReachesCallers(t *testing.T) {
 	if _, err = s.Activate(t.Context(), "checkout", sdk.Release{ID: "one", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
 	}
-	const limit = 20 * time.Second
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
-	defer cancel()
-	began, reached := time.Now(), make(chan time.Duration, len(callers))
-	next := callers[0].Rules().Channel("checkout").Revision + 1
-	for _, c := range callers {
-		go func() {
-			if c.WaitFor(ctx, "checkout", next) && c.Rules().Channel("checkout").Share.Blue == 0 {
-				reached <- time.Since(began)
-				return
-			}
-			reached <- limit
-		}()
-	}
+	began := time.Now()
 	if _, err := s.Zero(t.Context(), "checkout", sdk.Blue, "errors"); err != nil {
 		t.Fatal(err)
 	}
-	last := time.Duration(0)
-	for range callers {
-		last = max(last, <-reached)
+	for _, c := range callers {
+		eventually.True(t, "blue is at zero at every caller", func() bool {
+			ch := c.Rules().Channel("checkout") // nil: a slow process has not read it yet
+			return ch != nil && ch.Share.Blue == 0
+		})
 	}
-	if last >= limit {
-		t.Errorf("not within %s: blue at zero at every caller", limit)
-	}
-	t.Logf("blue is at zero at %d callers after %s", len(callers), last)
+	t.Logf("blue is at zero at %d callers after %s", len(callers), time.Since(began))
 }
 
-// register puts one instance of a service into the registry.
+// register adds one instance of a service to the registry.
 func register(t *testing.T, addr, service string, metadata map[string]string) {
 	t.Helper()
-	r := &records{Target{Nacos: nacos.Config{Address: addr}, RegistryGroup: "DEFAULT_GROUP"}}
-	proxy, end, err := r.open()
+	target := Target{Nacos: nacos.Config{Address: addr}, RegistryGroup: "DEFAULT_GROUP"}
+	proxy, end, err := target.records().Open()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,20 +13,20 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// The forms of a result.
+// The formats of a result.
 const (
 	formText = "text" // for people
 	formJSON = "json"
-	formYAML = "yaml" // the same names as in JSON
+	formYAML = "yaml" // with the field names of JSON
 )
 
 var forms = []string{formText, formJSON, formYAML}
 
-// machine reports whether the output is for programs.
+// machine reports whether the output is JSON or YAML.
 func (a *app) machine() bool { return a.output == formJSON || a.output == formYAML }
 
-// value writes one value for programs. With --watch there are several: JSON
-// decoders read them one after the other, YAML needs a mark between documents.
+// value writes one value as JSON or YAML. With --watch, a command writes several values. JSON
+// decoders can read them one after the other; YAML needs a separator between documents.
 func (a *app) value(v any) error { return encode(a.streams.Out, a.output, v) }
 
 func encode(out io.Writer, form string, v any) error {
@@ -40,7 +40,7 @@ func encode(out io.Writer, form string, v any) error {
 		return err
 	}
 	var node yaml.Node
-	if err := yaml.Unmarshal(text, &node); err != nil { // JSON is YAML; a node keeps the order of the fields
+	if err := yaml.Unmarshal(text, &node); err != nil { // JSON is valid YAML, and a node keeps the order of the fields
 		return err
 	}
 	block(&node)
@@ -55,8 +55,8 @@ func encode(out io.Writer, form string, v any) error {
 	return err
 }
 
-// block undoes the look of JSON: lines in place of braces, and quotes only where
-// YAML would take a text for something else.
+// block changes JSON style to YAML style: it uses indentation instead of braces, and quotes only
+// strings that YAML would otherwise read as another type.
 func block(n *yaml.Node) {
 	if len(n.Content) > 0 {
 		n.Style = 0
@@ -69,7 +69,8 @@ func block(n *yaml.Node) {
 	}
 }
 
-// didYouMean names what is near to a word that nobody knows; "" if nothing is.
+// didYouMean suggests known words that are similar to an unknown word. It returns "" if there are
+// none.
 func didYouMean(word string, known []string) string {
 	var near []string
 	for _, k := range known {
@@ -82,14 +83,14 @@ func didYouMean(word string, known []string) string {
 	if len(near) == 0 {
 		return ""
 	}
-	if distance(word, near[0]) == 1 { // that it is, and not what is two slips away
+	if distance(word, near[0]) == 1 { // a word at distance 1 excludes those at distance 2
 		near = slices.DeleteFunc(near, func(k string) bool { return distance(word, k) > 1 })
 	}
 	return "; did you mean " + strings.Join(near[:min(len(near), 3)], ", ") + "?"
 }
 
-// distance is how many letters have to be changed, put in, left out or swapped
-// with their neighbour to make one word of the other.
+// distance returns the number of letters to replace, insert, delete or swap with a neighbour to
+// change one word into the other.
 func distance(from, to string) int {
 	a, b := []rune(from), []rune(to)
 	d := make([][]int, len(a)+1)
@@ -115,7 +116,7 @@ func distance(from, to string) int {
 	return d[len(a)][len(b)]
 }
 
-// unknownCommand is the error for a word that is no command of cmd.
+// unknownCommand returns the error for a word that is not a command of cmd.
 func unknownCommand(cmd *cobra.Command, word string) error {
 	var names []string
 	for _, c := range cmd.Commands() {
@@ -130,7 +131,7 @@ func unknownCommand(cmd *cobra.Command, word string) error {
 	return usagef("%sunknown command %q%s", where, word, didYouMean(word, names))
 }
 
-// flagError adds what flag may have been meant.
+// flagError adds similar flags to the error for an unknown flag.
 func flagError(cmd *cobra.Command, err error) error {
 	word, unknown := strings.CutPrefix(err.Error(), "unknown flag: --")
 	if !unknown {
@@ -141,7 +142,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	return usageError{fmt.Errorf("%s: %w%s", cmd.CommandPath(), err, didYouMean("--"+word, names))}
 }
 
-// oneOf checks a value that has to be one of a few words.
+// oneOf returns an error if word is not in known.
 func oneOf(what, word string, known []string) error {
 	if slices.Contains(known, word) {
 		return nil
@@ -149,7 +150,7 @@ func oneOf(what, word string, known []string) error {
 	return usagef("%s %s: want %s%s", what, word, strings.Join(known, ", "), didYouMean(word, known))
 }
 
-// only checks that a group of commands is followed by none but its own.
+// only returns an error if the argument of a command group is not one of its commands.
 func only(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return unknownCommand(cmd, args[0])

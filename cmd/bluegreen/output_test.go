@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"strings"
@@ -43,7 +44,7 @@ func TestSuggestions(t *testing.T) {
 	})
 }
 
-// YAML has the names and values of JSON.
+// YAML output has the same names and values as JSON output.
 func TestYAML(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		<-time.After(time.Minute)
@@ -113,7 +114,7 @@ func TestComplete(t *testing.T) {
 	})
 }
 
-// must2 is must without the flags that this command has not.
+// must2 is like must, without the flags that this command does not have.
 func (d *desk) must2(words ...string) string {
 	d.t.Helper()
 	var out bytes.Buffer
@@ -123,13 +124,13 @@ func (d *desk) must2(words ...string) string {
 	return out.String()
 }
 
-// The exit code of status says whether a person is needed.
+// The exit code of status shows whether the release needs an operator.
 func TestStatusCodes(t *testing.T) {
 	for status, want := range map[run.Status]int{
 		run.Completed: exitOK, run.Running: exitGoesOn, run.Holding: exitGoesOn, run.Aborting: exitGoesOn, run.Waiting: exitPerson,
 		run.Paused: exitPerson, run.Failed: exitPerson, run.Aborted: exitPerson, run.GivenUp: exitGivenUp,
 	} {
-		err := unfinished(&run.Record{Channel: "c", State: run.State{Status: status}})
+		err := unfinished(&run.Record{Channel: "c", State: run.State{Status: status}}, nil)
 		got := exitOK
 		if err != nil {
 			got = exitCode(err)
@@ -141,4 +142,32 @@ func TestStatusCodes(t *testing.T) {
 			t.Errorf("%s: an error in place of the result", status)
 		}
 	}
+}
+
+// A release that is in progress is a result, not an error.
+func TestHealthyAnswers(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		<-time.After(time.Minute)
+		d.must("channel create checkout --services order,payment")
+		apply := make(chan struct{})
+		ctx, cancel := context.WithCancel(t.Context())
+		go func() {
+			defer close(apply)
+			Run(ctx, Streams{Out: &bytes.Buffer{}, Err: &bytes.Buffer{}, Connect: d.connect}, []string{"apply", planFile(t, manualPlan)})
+		}()
+		<-time.After(5 * time.Second)
+		for _, want := range []int{exitGoesOn, exitPerson} {
+			if want == exitPerson {
+				d.until("r1 is waiting")
+			}
+			if code, out, errs := d.run("status checkout"); code != want || errs != "" || out == "" {
+				t.Errorf("exit %d, want %d; errors %q", code, want, errs)
+			}
+		}
+		if _, _, errs := d.run("status nowhere"); !strings.HasPrefix(errs, "error: ") {
+			t.Errorf("got errors %q", errs)
+		}
+		cancel()
+		<-apply
+	})
 }

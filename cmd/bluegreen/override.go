@@ -11,10 +11,10 @@ import (
 func (a *app) overrideCommand() *cobra.Command {
 	reason := ""
 	cmd := &cobra.Command{
-		Use: "override CHANNEL GATE", Short: "Let the present step of a release go on without a gate",
-		Long: `Override lets the present step of the channel's release, and no other, go on without
-a gate of its plan. Who said so and why stays in the release's log. A step that the
-gate has stopped is tried again by "bluegreen retry CHANNEL".`,
+		Use: "override CHANNEL GATE", Short: "Skip a gate for the current step of a release",
+		Long: `Override skips one gate of the plan for the current step only. The log of the release keeps
+the author and the reason. If the gate has already stopped the step, repeat the step with
+"bluegreen retry CHANNEL".`,
 		Args: args("CHANNEL", "GATE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			reason = cmp.Or(reason, a.note)
@@ -34,6 +34,6 @@ gate has stopped is tried again by "bluegreen retry CHANNEL".`,
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why, for the release's log")
+	cmd.Flags().StringVar(&reason, "reason", "", "reason, for the log of the release")
 	return cmd
 }

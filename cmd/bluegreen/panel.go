@@ -4,16 +4,18 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web"
 	"github.com/bluegreen-go/bluegreen/control/web/oidc"
+	"github.com/bluegreen-go/bluegreen/internal/input/text"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// panelFlags are those of the panel.
+// panelFlags contains the flags of the panel.
 type panelFlags struct {
 	listen   string
 	tokens   string
@@ -26,16 +28,17 @@ type panelFlags struct {
 	issuer   string
 	clientID string
 	claim    string
+	run      bool
 	roles    map[string]string
 }
 
-// defaultPanel is where the panel listens.
+// defaultPanel is the default address of the panel.
 const defaultPanel = "127.0.0.1:8850"
 
-// envTokens has tokens for the panel, as their file has them.
+// envTokens is the variable that contains tokens for the panel, in the format of the token file.
 const envTokens = "BLUE_GREEN_PANEL_TOKENS"
 
-// envSecret has the panel's secret at the OpenID provider.
+// envSecret is the variable that contains the panel's client secret for the OpenID provider.
 const envSecret = "BLUE_GREEN_PANEL_OIDC_SECRET"
 
 func (a *app) panelCommand() *cobra.Command {
@@ -46,8 +49,10 @@ func (a *app) panelCommand() *cobra.Command {
 and has a button for all that a person may say to a release now.
 
 It listens on loopback and lets in whoever is on this machine. Another address needs
-people with tokens: see "bluegreen token". The panel does not run releases:
-"bluegreen apply" and "bluegreen run" do.
+people with tokens: see "bluegreen token". With --run the panel also runs
+releases: those that begin on its pages, and those whose process has ended. The commands
+of their plans must work on this machine. Without --run, "bluegreen apply" and
+"bluegreen run" run releases.
 
 At /alerts it takes messages of Alertmanager, and does as "bluegreen zero" for the channel
 that a firing alert names.`,
@@ -77,6 +82,7 @@ that a firing alert names.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.listen, "listen", defaultPanel, "address; other than loopback it needs tokens")
+	runFlag(flags, &f.run)
 	flags.StringVar(&f.tokens, "tokens", "", "file of the tokens; see bluegreen token (default: the variable "+envTokens+")")
 	flags.StringVar(&f.certFile, "cert", "", "file of the certificate, to speak TLS")
 	flags.StringVar(&f.keyFile, "key", "", "file of its key")
@@ -90,12 +96,17 @@ that a firing alert names.`,
 	return jobGroupFlag(cmd, &f.jobGroup)
 }
 
+// runFlag defines --run of a command with a panel.
+func runFlag(flags *pflag.FlagSet, on *bool) {
+	flags.BoolVar(on, "run", false, "run releases in this process")
+}
+
 func (a *app) tokenCommand() *cobra.Command {
 	var role string
 	cmd := &cobra.Command{
-		Use: "token NAME", Short: "Make a token for somebody who uses the panel",
-		Long: `Token prints a secret on standard error, which is kept nowhere, and on standard output
-the line that lets its owner in, for the file of --tokens:
+		Use: "token NAME", Short: "Create a token for a user of the panel",
+		Long: `Token prints a new secret on standard error; it is not stored. On standard output it prints
+the line for the file of --tokens that admits the owner of the secret:
 
   bluegreen token ann --role operator >> tokens`,
 		Args: args("NAME"),
@@ -120,17 +131,16 @@ the line that lets its owner in, for the file of --tokens:
 	return cmd
 }
 
-// readTokens reads the file, else the variable.
+// readTokens reads the tokens from the file, or from the variable if no file is set.
 func (f *panelFlags) readTokens() ([]web.Token, error) {
-	text := os.Getenv(envTokens)
+	lines := value.Getenv(envTokens)
 	if f.tokens != "" {
-		b, err := os.ReadFile(f.tokens)
-		if err != nil {
+		var err error
+		if lines, err = text.File(f.tokens); err != nil {
 			return nil, usageError{err}
 		}
-		text = string(b)
 	}
-	all, err := web.ParseTokens(text)
+	all, err := web.ParseTokens(lines)
 	if err != nil {
 		return nil, usageError{err}
 	}
@@ -140,7 +150,7 @@ func (f *panelFlags) readTokens() ([]web.Token, error) {
 	return all, nil
 }
 
-// onLoopback reports whether nobody but this machine reaches the address.
+// onLoopback reports whether the address can be reached only from this machine.
 func onLoopback(address string) (bool, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -153,7 +163,7 @@ func onLoopback(address string) (bool, error) {
 	return ip != nil && ip.IsLoopback(), nil
 }
 
-// login is the OpenID provider of the flags; nil if there is none.
+// login returns the OpenID provider that the flags configure; nil if there is none.
 func (f *panelFlags) login() (web.Login, error) {
 	if f.issuer == "" {
 		return nil, nil //nolint:nilnil // there is none
@@ -162,7 +172,7 @@ func (f *panelFlags) login() (web.Login, error) {
 		return nil, usagef("--oidc-issuer needs --url: the provider sends people back there")
 	}
 	cfg := oidc.Config{
-		Issuer: f.issuer, ClientID: f.clientID, ClientSecret: os.Getenv(envSecret), URL: f.behind, Claim: f.claim, Roles: map[string]web.Role{},
+		Issuer: f.issuer, ClientID: f.clientID, ClientSecret: value.Getenv(envSecret), URL: f.behind, Claim: f.claim, Roles: map[string]web.Role{},
 	}
 	for group, name := range f.roles {
 		role, err := web.ParseRole(name)

@@ -18,14 +18,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// What the panel asks Prometheus: the counter of the SDK, and what the service graph of
-// an OpenTelemetry collector makes of traces.
+// The queries for the panel. The first one uses the counter of the SDK, and the second one the
+// metrics that the service graph of an OpenTelemetry Collector derives from traces.
 const (
 	crossingsQuery = `sum by (bluegreen_channel, bluegreen_reason) (increase(bluegreen_crossings_total[1h])) > 0`
 	callsQuery     = `sum by (client, server, client_bluegreen_color, server_bluegreen_color) (increase(traces_service_graph_request_total[10m])) > 0`
 )
 
-// panelCalls tells the panel of calls, by what Prometheus has.
+// panelCalls provides the panel with data about calls from Prometheus.
 type panelCalls struct {
 	store *store.Store
 	api   promv1.API
@@ -44,11 +44,11 @@ func (c *panelCalls) ask(ctx context.Context, query string) (model.Vector, error
 	if err != nil {
 		return nil, fmt.Errorf("prometheus: %w", err)
 	}
-	vector, _ := value.(model.Vector) // a sum is one
+	vector, _ := value.(model.Vector) // the result of a sum is always a vector
 	return vector, nil
 }
 
-// traffic is for [web.WithTraffic].
+// traffic implements the function for [web.WithTraffic].
 func (c *panelCalls) traffic(ctx context.Context) (t web.Traffic, err error) {
 	crossings, err := c.ask(ctx, crossingsQuery)
 	if err != nil {
@@ -68,11 +68,12 @@ func (c *panelCalls) traffic(ctx context.Context) (t web.Traffic, err error) {
 	return t, nil
 }
 
-// rounded is a number of calls: Prometheus guesses at both ends of the time.
+// rounded converts a number of calls to an integer, because Prometheus extrapolates increases. It
+// returns at least 1.
 func rounded(v model.SampleValue) int64 { return max(1, int64(v+0.5)) }
 
-// edges joins the calls between two services. Those within a channel that ended on
-// another colour than they began on have crossed.
+// edges groups the calls by caller and callee. It counts a call within a channel as a cross-colour
+// call if it arrived at another colour than it came from.
 func edges(calls model.Vector, rules *sdk.Rules) (all []web.Edge) {
 	slices.SortFunc(calls, func(a, b *model.Sample) int {
 		return cmp.Or(strings.Compare(string(a.Metric["client"]), string(b.Metric["client"])), strings.Compare(string(a.Metric["server"]), string(b.Metric["server"])))
@@ -83,7 +84,7 @@ func edges(calls model.Vector, rules *sdk.Rules) (all []web.Edge) {
 			all = append(all, web.Edge{From: from, To: to})
 		}
 		e := &all[len(all)-1]
-		began, _ := sdk.ParseColor(string(s.Metric["client_bluegreen_color"])) // what is none is neutral
+		began, _ := sdk.ParseColor(string(s.Metric["client_bluegreen_color"])) // an unknown colour is neutral
 		ended, _ := sdk.ParseColor(string(s.Metric["server_bluegreen_color"]))
 		n := rounded(s.Value)
 		if ended == sdk.Neutral {

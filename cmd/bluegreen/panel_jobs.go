@@ -6,12 +6,12 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/internal/webjob"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webjob"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// panelJobs tells the panel of jobs. It connects when somebody looks at them.
+// panelJobs provides the panel with the status of jobs. It connects at the first request.
 type panelJobs struct {
 	cfg   nacos.Config
 	store *store.Store
@@ -30,7 +30,7 @@ func (j *panelJobs) open() (*jobnacos.Coordinator, error) {
 	return j.desk, err
 }
 
-// list is for [web.WithJobs].
+// list implements the function for [web.WithJobs].
 func (j *panelJobs) list(ctx context.Context) ([]view.Job, error) {
 	c, err := j.open()
 	if err != nil {

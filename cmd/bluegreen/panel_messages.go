@@ -2,16 +2,15 @@ package main
 
 import (
 	"context"
-	"strings"
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web"
-	"github.com/bluegreen-go/bluegreen/internal/webmq"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webmq"
 )
 
-// panelMessages tells the panel of subscriptions. It connects when somebody looks at
-// them.
+// panelMessages provides the panel with the state of subscriptions. It connects at the first
+// request.
 type panelMessages struct {
 	brokers brokerFlags
 	store   *store.Store
@@ -25,7 +24,11 @@ func (m *panelMessages) open() (func(context.Context) ([]web.Subscription, error
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.look == nil {
-		broker, end, err := openBrokers(strings.Split(m.brokers.names, ","), m.brokers.credentials())
+		servers, err := m.brokers.servers()
+		if err != nil {
+			return nil, err
+		}
+		broker, end, err := openBrokers(servers, m.brokers.credentials())
 		if err != nil {
 			return nil, err
 		}
@@ -34,7 +37,7 @@ func (m *panelMessages) open() (func(context.Context) ([]web.Subscription, error
 	return m.look, nil
 }
 
-// list is for [web.WithMessages].
+// list implements the function for [web.WithMessages].
 func (m *panelMessages) list(ctx context.Context) ([]web.Subscription, error) {
 	look, err := m.open()
 	if err != nil {

@@ -13,13 +13,14 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/metrics"
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web"
 )
 
-// panel is one that is served.
+// panel is a running panel.
 type panel struct {
-	address  string // where people reach it
+	address  string // the URL for browsers
 	web      *web.Panel
 	jobs     *panelJobs
 	messages *panelMessages
@@ -27,7 +28,7 @@ type panel struct {
 	served   chan error
 }
 
-// openPanel serves a panel until it is closed.
+// openPanel starts a panel. The caller must close it.
 func (a *app) openPanel(ctx context.Context, f panelFlags, s *store.Store, c *Connection, target Target) (*panel, error) {
 	tokens, err := f.readTokens()
 	if err != nil {
@@ -42,7 +43,7 @@ func (a *app) openPanel(ctx context.Context, f panelFlags, s *store.Store, c *Co
 		return nil, err
 	}
 	if !near && len(tokens) == 0 && login == nil {
-		return nil, usagef("panel: --listen %s would let in everybody: give people tokens, with \"bluegreen token\" and --tokens", f.listen)
+		return nil, usagef("panel: --listen %s would admit everyone: create tokens with \"bluegreen token\" and set --tokens", f.listen)
 	}
 	exporter, err := metrics.New(c.Backend)
 	if err != nil {
@@ -54,6 +55,9 @@ func (a *app) openPanel(ctx context.Context, f panelFlags, s *store.Store, c *Co
 		web.WithTokens(tokens...), web.WithLocalUser(a.by), web.WithLogger(slog.New(slog.NewTextHandler(a.streams.Err, nil))),
 		web.WithExplain(explainer(s, c).Explain), web.WithJobs(p.jobs.list), web.WithMetrics(exporter),
 	}
+	if f.run {
+		opts = append(opts, web.WithRuns(run.WithAuthor(a.by)))
+	}
 	if f.brokers.names != "" {
 		opts = append(opts, web.WithMessages(p.messages.list))
 	}
@@ -62,7 +66,7 @@ func (a *app) openPanel(ctx context.Context, f panelFlags, s *store.Store, c *Co
 		if err != nil {
 			return nil, err
 		}
-		opts = append(opts, web.WithTraffic(calls.traffic))
+		opts = append(opts, web.WithTraffic(calls.traffic), web.WithLoads(calls.loads))
 	}
 	if login != nil {
 		opts = append(opts, web.WithLogin(login))
@@ -101,7 +105,7 @@ func (p *panel) listen(ctx context.Context, f panelFlags, diag io.Writer) error 
 	return nil
 }
 
-// wait returns when ctx ends, or with the error for which nobody is served any more.
+// wait blocks until ctx ends or the server fails. In the second case it returns the server's error.
 func (p *panel) wait(ctx context.Context) error {
 	select {
 	case err := <-p.served:
@@ -112,7 +116,8 @@ func (p *panel) wait(ctx context.Context) error {
 	}
 }
 
-// close ends the panel before its server, which its streams would keep.
+// close closes the panel before its server, because open streams would keep the server from
+// shutting down.
 func (p *panel) close() error {
 	p.web.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), closeLimit)

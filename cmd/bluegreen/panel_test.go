@@ -15,7 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web"
 )
 
-// inMemory runs a command over a backend in memory.
+// inMemory runs a command with a backend in memory.
 func inMemory(ctx context.Context, out, diag io.Writer, line ...string) int {
 	memory := store.NewMemory()
 	return Run(ctx, Streams{Out: out, Err: diag, Connect: func(context.Context, Target) (*Connection, error) {
@@ -23,15 +23,15 @@ func inMemory(ctx context.Context, out, diag io.Writer, line ...string) int {
 	}}, line)
 }
 
-// A panel that others reach needs to know them.
+// A panel that other machines can reach requires authentication.
 func TestPanelRefuses(t *testing.T) {
 	empty := filepath.Join(t.TempDir(), "tokens")
 	if err := os.WriteFile(empty, []byte("# nobody yet\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for line, want := range map[string]string{
-		"panel --listen 0.0.0.0:0":                                       "would let in everybody",
-		"panel --listen :0":                                              "would let in everybody",
+		"panel --listen 0.0.0.0:0":                                       "would admit everyone",
+		"panel --listen :0":                                              "would admit everyone",
 		"panel --listen 8850":                                            "missing port",
 		"panel --tokens " + empty:                                        "no token is in it",
 		"panel --tokens " + empty + "x":                                  "no such file",
@@ -48,7 +48,7 @@ func TestPanelRefuses(t *testing.T) {
 	}
 }
 
-// The line that token prints lets its owner in, and nobody else.
+// The line that the command token prints gives access only with its secret.
 func TestPanelWithTokens(t *testing.T) {
 	var line, diag bytes.Buffer
 	if code := inMemory(t.Context(), &line, &diag, "token", "ann", "--role", "operator"); code != exitOK {

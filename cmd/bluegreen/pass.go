@@ -13,25 +13,26 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// maxPassTime bounds how long a pass may last.
+// maxPassTime is the maximum validity of a pass.
 const maxPassTime = 7 * 24 * time.Hour
 
 func (a *app) passCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "pass", Short: "Let named people try a colour that has no share yet", Args: only,
+		Use: "pass", Short: "Give named people access to a colour without a share", Args: only,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(
 		&cobra.Command{
-			Use: "key FILE", Short: "Make a key that passes are signed with", Args: args("FILE"),
+			Use: "key FILE", Short: "Create the key that signs passes", Args: args("FILE"),
 			RunE: func(_ *cobra.Command, args []string) error { return newPassKey(args[0]) },
 		},
 		a.passIssueCommand(),
 		a.waits.add(&cobra.Command{
-			Use: "revoke CHANNEL NAME", Short: "End all passes of a person", Args: args("CHANNEL", "NAME"),
+			Use: "revoke CHANNEL NAME", Short: "Revoke all passes of a person", Args: args("CHANNEL", "NAME"),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				return a.move(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Dismiss(cmd.Context(), args[0], args[1]) })
 			},
@@ -39,7 +40,7 @@ func (a *app) passCommand() *cobra.Command {
 	return cmd
 }
 
-// Pass is one that was issued.
+// Pass is an issued pass.
 type Pass struct {
 	sdk.Guest
 
@@ -53,11 +54,11 @@ func (a *app) passIssueCommand() *cobra.Command {
 	var last time.Duration
 	var messages bool
 	cmd := &cobra.Command{
-		Use: "issue CHANNEL NAME COLOUR --key FILE", Short: "Let a person come to a colour whatever its share is",
-		Long: `Issue publishes that a person is a guest of a colour, and prints a pass: the header with
-which his requests come to that colour, also while it has no share, through calls,
-messages and jobs. The colour must be registered: open does that. Who has the text can
-use it until it ends; close, abort and zero end it, too. The history says who was let in.`,
+		Use: "issue CHANNEL NAME COLOUR --key FILE", Short: "Give a person access to a colour, whatever its share is",
+		Long: `Issue admits a person to a colour and prints a pass: an HTTP header. Requests with this
+header reach the colour even while it has no share, through calls, messages and jobs. The
+colour must be registered; the command open does that. Anybody who has the text can use it
+until it expires; close, abort and zero end it, too. The history names all admitted people.`,
 		Args: args("CHANNEL", "NAME", "COLOUR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			color, err := parseColor(args[2])
@@ -86,13 +87,13 @@ use it until it ends; close, abort and zero end it, too. The history says who wa
 			})
 		},
 	}
-	cmd.Flags().StringVar(&file, "key", "", "file of the key; pass key makes one")
-	cmd.Flags().DurationVar(&last, "for", time.Hour, "how long the pass lasts")
-	cmd.Flags().BoolVar(&messages, "messages", false, "let the colour handle the messages of its guests' requests, too, from now on")
+	cmd.Flags().StringVar(&file, "key", "", "file with the key; \"pass key\" creates one")
+	cmd.Flags().DurationVar(&last, "for", time.Hour, "validity of the pass")
+	cmd.Flags().BoolVar(&messages, "messages", false, "from now on, the colour also handles the messages of its guests' requests")
 	return a.waits.add(cmd)
 }
 
-// newPassKey writes a new key to a file that is not there yet.
+// newPassKey writes a new key to a file. The file must not exist yet.
 func newPassKey(file string) error {
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -114,11 +115,11 @@ func newPassKey(file string) error {
 }
 
 func readPassKey(file string) (ed25519.PrivateKey, error) {
-	text, err := os.ReadFile(file)
+	content, err := text.File(file)
 	if err != nil {
 		return nil, err
 	}
-	block, _ := pem.Decode(text)
+	block, _ := pem.Decode([]byte(content))
 	if block == nil {
 		return nil, fmt.Errorf("%s has no key", file)
 	}

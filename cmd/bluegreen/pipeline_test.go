@@ -10,16 +10,18 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// fast are flags of a release on loopback.
+// fast contains flags for a release on loopback.
 const fast = " --settle 100ms --quiet 300ms --poll 100ms --timeout 30s"
 
-// fleet is a devstack with an order of both colours and a gateway, in a release.
+// fleet is a devstack with an active release. It has an order process of each colour and a gateway.
 type fleet struct {
 	t      *testing.T
 	srv    *devstack.Server
@@ -28,32 +30,36 @@ type fleet struct {
 
 func newFleet(t *testing.T) *fleet {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("takes seconds of real time")
-	}
-	t.Parallel()
 	f := &fleet{t, devstack.RunT(t), map[string]*sdk.Client{}}
 	f.must("settings --jitter-max 0s")
 	for _, c := range sdk.Colors {
 		f.order(c)
 	}
-	process(t, f.srv.Addr(), "gateway", sdk.Neutral)
+	f.process("gateway", sdk.Neutral)
 	f.must("channel create checkout --services order")
 	f.must("wait checkout" + fast)
 	f.must("activate checkout" + fast)
 	return f
 }
 
-// order starts one more.
+// order starts another order process.
 func (f *fleet) order(c sdk.Color) {
 	f.t.Helper()
-	client := process(f.t, f.srv.Addr(), "order", c)
+	client := f.process("order", c)
 	f.orders[client.Identity().Boot] = client
+}
+
+// process starts a process that reports over Nacos.
+func (f *fleet) process(service string, c sdk.Color) *sdk.Client {
+	f.t.Helper()
+	return processWith(f.t, f.srv.Addr(), rulestest.SourceOf(f.srv), sdk.Identity{Service: service, Color: c})
 }
 
 func (f *fleet) run(line string) (code int, stdout, stderr string) {
 	var out, errs bytes.Buffer
+	began := time.Now()
 	code = Run(f.t.Context(), Streams{Out: &out, Err: &errs}, append(strings.Fields(line), "--nacos", f.srv.Addr()))
+	f.t.Logf("%s  %s", time.Since(began).Round(time.Millisecond), line)
 	return code, out.String(), errs.String()
 }
 
@@ -79,8 +85,8 @@ func (f *fleet) fails(line string, want int, words ...string) {
 	}
 }
 
-// script runs one of examples/pipeline with this test as bluegreen, in a folder; limit
-// is how long it waits for a drain.
+// script runs a script of examples/pipeline in a folder, with this test binary as bluegreen. limit
+// is the timeout for draining.
 func (f *fleet) script(dir, limit, name string, args ...string) (code int, said string) {
 	f.t.Helper()
 	self, err := os.Executable()
@@ -113,10 +119,12 @@ func (f *fleet) step(limit string) (code int, said, evidence string, deployed bo
 	return code, said, string(raw), err == nil
 }
 
-// The step of a pipeline deploys once the colour is certified, and not before.
-func TestPipelineStep(t *testing.T) {
+// The pipeline step deploys only after the colour is certified.
+func TestPipelineStep(t *testing.T) { apart(t, testPipelineStep) }
+
+func testPipelineStep(t *testing.T) {
 	f := newFleet(t)
-	code, said, evidence, deployed := f.step("2s")
+	code, said, evidence, deployed := f.step("500ms")
 	if code != exitDrained || deployed || !strings.Contains(evidence, "blue is full") || !strings.Contains(said, "nothing was deployed") {
 		t.Errorf("before the close: exit %d, deployed %v\n%s", code, deployed, said)
 	}
@@ -139,15 +147,17 @@ func TestPipelineStep(t *testing.T) {
 	}
 }
 
-// A process whose reports are cut off, while it still serves, is unknown: nothing is
-// certified, by a later command neither, until somebody says that it is dead.
-func TestCutFromNacos(t *testing.T) {
+// If a process still serves but its reports do not arrive, its state is unknown. No command issues
+// a certificate until an operator declares the process dead.
+func TestCutFromNacos(t *testing.T) { apart(t, testCutFromNacos) }
+
+func testCutFromNacos(t *testing.T) {
 	f := newFleet(t)
 	f.must("agent list checkout")
 	if f.srv.ExcludeClient(func(c devstack.Conn) bool { return c.Publishes(agentsOf("gateway")) }) == 0 {
 		t.Fatal("nobody was cut off")
 	}
-	const short = " --settle 100ms --quiet 300ms --poll 100ms --timeout 3s"
+	const short = " --settle 100ms --quiet 300ms --poll 100ms --timeout 1s"
 	f.fails("close checkout blue"+short, exitHeld, "gateway/neutral", "missing", "unknown until somebody says")
 	var list Agents
 	if err := json.Unmarshal([]byte(f.must("agent list checkout -o json")), &list); err != nil || len(list.Missing) != 1 {
@@ -157,7 +167,7 @@ func TestCutFromNacos(t *testing.T) {
 	f.must("agent dead checkout " + list.Missing[0].Boot + " --reason node-7-is-off")
 	var cert store.Certificate
 	err := json.Unmarshal([]byte(f.must("close checkout blue -o json"+fast)), &cert)
-	f.srv.Readmit() // so that it can say goodbye
+	f.srv.Readmit() // so that the process can shut down cleanly
 	if err != nil || !cert.Drained || len(cert.Dead) != 1 || cert.Dead[0].Reason != "node-7-is-off" {
 		t.Errorf("%+v, %v", cert, err)
 	}
@@ -165,33 +175,45 @@ func TestCutFromNacos(t *testing.T) {
 
 func agentsOf(service string) string { return "agent." + service }
 
-// Processes that do not get the new rules hold the close before anything leaves.
+// If a process does not get the new rules, close stops before the colour changes.
 func TestStuckAtAnOldRevision(t *testing.T) {
-	f := newFleet(t)
-	f.srv.LosePushes(1000)
-	f.fails("close checkout blue --settle 100ms --quiet 300ms --poll 100ms --timeout 3s", exitHeld, "order/blue", "behind at revision")
-	var st store.Status
-	if err := json.Unmarshal([]byte(f.must("get checkout -o json")), &st); err != nil || st.Channel.Stage.Blue != sdk.Full {
-		t.Errorf("blue is %v, %v; want it in still", st.Channel.Stage.Blue, err)
-	}
+	atDesk(t, func(t *testing.T, d *desk) {
+		<-time.After(time.Minute)
+		d.must("channel create checkout --services order,payment")
+		d.must("activate checkout")
+		stuck := d.clients["boot0"].State()
+		if err := d.clients["boot0"].Shutdown(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		d.memory.PutAgent(stuck)
+		d.fails("close checkout blue --timeout 5s", exitHeld, "order/blue", "behind at revision")
+		var st store.Status
+		if err := json.Unmarshal([]byte(d.must("get checkout -o json")), &st); err != nil || st.Channel.Stage.Blue != sdk.Full {
+			t.Errorf("blue is %v, %v; want it in still", st.Channel.Stage.Blue, err)
+		}
+	})
 }
 
-// Two operators who drain one colour at once: at least one succeeds or is told of
-// the other, and in the end there is one certificate.
+// If two operators drain a colour at the same time, each of them succeeds or gets a conflict.
+// Afterwards there is one certificate.
 func TestTwoOperators(t *testing.T) {
-	f := newFleet(t)
-	codes := make(chan int, 2)
-	for range 2 {
-		go func() {
-			code, _, _ := f.run("close checkout blue" + fast)
-			codes <- code
-		}()
-	}
-	for range 2 {
-		if code := <-codes; code != exitOK && code != exitConflict {
-			t.Errorf("exit %d", code)
+	atDesk(t, func(t *testing.T, d *desk) {
+		<-time.After(time.Minute)
+		d.must("channel create checkout --services order,payment")
+		d.must("activate checkout")
+		codes := make(chan int, 2)
+		for range 2 {
+			go func() {
+				code, _, _ := d.run("close checkout blue")
+				codes <- code
+			}()
 		}
-	}
-	f.must("close checkout blue" + fast)
-	f.must("wait --drained --channel checkout --color blue" + fast)
+		for range 2 {
+			if code := <-codes; code != exitOK && code != exitConflict {
+				t.Errorf("exit %d", code)
+			}
+		}
+		d.must("close checkout blue")
+		d.must("wait --drained --channel checkout --color blue")
+	})
 }

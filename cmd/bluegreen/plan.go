@@ -2,10 +2,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,47 +13,42 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// readPlan reads a file, or the standard input for "-".
-func readPlan(name string) (string, *plan.Plan, error) {
-	var text []byte
-	var err error
-	if name == "-" {
-		text, err = io.ReadAll(io.LimitReader(os.Stdin, sdk.MaxDocument+1))
-	} else {
-		text, err = os.ReadFile(name)
-	}
+// readPlan reads a plan from a file, or from the standard input if the name is "-".
+func (a *app) readPlan(name string) (string, *plan.Plan, error) {
+	text, err := a.readText(name)
 	if err != nil {
 		return "", nil, err
 	}
-	p, err := plan.Parse(string(text))
+	p, err := plan.Parse(text)
 	if err != nil {
 		return "", nil, fmt.Errorf("%s: %w", name, err)
 	}
-	return string(text), p, nil
+	return text, p, nil
 }
 
 func (a *app) applyCommand() *cobra.Command {
 	only := ""
 	cmd := a.waits.add(&cobra.Command{
 		Use: "apply FILE", Short: "Run a release by its plan",
-		Long: `Apply writes the release down in Nacos and runs it. Where the plan waits for a
-person, say "bluegreen promote CHANNEL" in another terminal; "pause", "abort", "retry"
-and "give-up" work the same way.
+		Long: `Apply stores the release in Nacos and runs it. Where the plan waits for a person, run
+"bluegreen promote CHANNEL" in another terminal. The commands pause, abort, retry and
+give-up work the same way.
 
-A release does not depend on this process: if it ends, call apply with the same
-file or "bluegreen run CHANNEL", here or elsewhere; several may run at once. The file is read
-once: changing it does not change a release that runs. With --dry-run it shows what
-it would write down; what the release does after that is for "bluegreen plan" to say.
+The release does not depend on this process. If it ends, run apply with the same file, or
+"bluegreen run CHANNEL", on any machine; several may run at the same time. Changes of the
+file do not change a running release. --dry-run shows what apply would store;
+"bluegreen plan" shows the steps of the release.
 
-A plan with stages is run stage by stage. A stage begins when the one before is completed by the
-same text; those that are completed already are passed over. With --stage it runs
-that one only, and lets it begin if the plan leaves that to a person.`,
+A plan with stages runs stage by stage. A stage starts after the previous one was completed
+with the same text; completed stages are skipped. --stage runs one stage only, and starts it
+if the plan leaves that to a person.`,
 		Args: args("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, p, err := readPlan(args[0])
+			text, p, err := a.readPlan(args[0])
 			if err != nil {
 				return err
 			}
@@ -70,14 +64,15 @@ that one only, and lets it begin if the plan leaves that to a person.`,
 			return a.applyStages(cmd.Context(), all, only != "")
 		},
 	})
+	a.logSteps(cmd)
 	stageFlag(cmd, &only, "run this stage of the plan only")
 	return cmd
 }
 
-// canNotify makes sure that what the plan wants from the environment is there: later
-// it would only be logged.
+// canNotify checks that the environment variables of the plan's notifications are set. Without this
+// check, the release would only log the problem.
 func canNotify(ctx context.Context, p *plan.Plan) error {
-	sender, err := notify.Open(p.Notify, os.LookupEnv)
+	sender, err := notify.Open(p.Notify, value.LookupEnv)
 	sender.Close(ctx)
 	if err != nil {
 		return usageError{err}
@@ -86,37 +81,53 @@ func canNotify(ctx context.Context, p *plan.Plan) error {
 }
 
 func (a *app) runCommand() *cobra.Command {
-	return a.waits.add(&cobra.Command{
-		Use: "run CHANNEL", Short: "Go on with a release whose runner has ended", Args: args("CHANNEL"),
+	cmd := a.waits.add(&cobra.Command{
+		Use: "run CHANNEL", Short: "Continue a release that no process runs", Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withRunner(cmd.Context(), func(r *run.Runner) error { return a.runRelease(cmd.Context(), r, args[0]) })
 		},
 	})
+	a.logSteps(cmd)
+	return cmd
 }
 
 func (a *app) runRelease(ctx context.Context, r *run.Runner, channel string) error {
+	if a.steps != nil {
+		a.steps.channel = channel
+	}
 	rec, err := r.Run(ctx, channel)
+	a.pulse.stop()
 	if err != nil {
 		return err
 	}
-	return a.showRelease(rec)
+	return a.showRelease(rec, nil)
 }
 
 func (a *app) withRunner(ctx context.Context, f func(r *run.Runner) error) error {
 	return a.withStore(ctx, func(s *store.Store, _ *Connection) error {
 		return f(run.NewRunner(s, run.WithAuthor(a.by), run.WithLogger(slog.New(slog.NewTextHandler(a.streams.Err, nil))), run.WithObserver(func(c run.Change) {
-			fmt.Fprintln(a.streams.Err, c)
+			if a.steps != nil {
+				a.steps.change(c)
+			} else {
+				fmt.Fprintln(a.streams.Err, c)
+			}
 			a.pulse.release(c)
-		}), run.WithGateObserver(func(s run.Said) { fmt.Fprintln(a.streams.Err, s) })))
+		}), run.WithGateObserver(func(s run.Said) {
+			if a.steps != nil {
+				a.steps.logVerdict(s)
+			} else {
+				fmt.Fprintln(a.streams.Err, s)
+			}
+		})))
 	})
 }
 
 func (a *app) statusCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "status CHANNEL", Short: "Show how far the channel's release is; the exit code says it, too",
-		Long: `Status shows the channel's release with its steps. It exits 0 if the release is
-completed, 9 while it goes on by itself, 10 while a person has to say something
-(it waits, is paused, has failed or was aborted), and 11 if it was given up.`,
+		Use: "status CHANNEL", Short: "Show the progress of the release; the exit code has it, too",
+		Long: `Status shows the release of the channel with its steps. It exits 0 if the release is
+completed, 9 while it runs, 10 if a person has to act (it waits, is paused, has failed or
+was aborted, or no process runs it), and 11 if it was given up.`,
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withRunner(cmd.Context(), func(r *run.Runner) error {
@@ -124,17 +135,25 @@ completed, 9 while it goes on by itself, 10 while a person has to say something
 				if err != nil {
 					return err
 				}
-				return a.showRelease(rec)
+				return a.showRelease(rec, r.Attended(cmd.Context(), rec))
 			})
 		},
 	}
 }
 
-// showRelease prints a release; the error says whether it is completed.
-func (a *app) showRelease(rec *run.Record) error {
+// showRelease prints a release and any problem with the processes that run it. It returns nil only
+// if the release is completed.
+func (a *app) showRelease(rec *run.Record, attended error) error {
 	var err error
+	problem := ""
+	if attended != nil {
+		problem = view.Line(attended)
+	}
 	if a.machine() {
-		err = a.value(rec)
+		err = a.value(struct {
+			*run.Record
+			Unattended string `json:"unattended,omitempty"`
+		}{rec, problem})
 	} else {
 		a.printf("%s: release %s is %s since %s\n", rec.Channel, rec.Release(), rec.State.Status, rec.Since.Format(time.RFC3339))
 		if rec.State.Why != "" {
@@ -143,18 +162,24 @@ func (a *app) showRelease(rec *run.Record) error {
 		for _, o := range rec.Overrides {
 			a.printf("%s\n", o)
 		}
+		if problem != "" {
+			a.printf("problem: %s\n", problem)
+		}
 		if next := rec.Legal(); len(next) > 0 {
 			a.printf("a person may: %s\n", next)
 		}
 		writeSteps(a.streams.Out, rec.Machine().Steps(rec.State), rec.State.At, true)
+		if rec.State.Over() {
+			writeTimes(a.streams.Out, rec.Times())
+		}
 	}
 	if err != nil {
 		return err
 	}
-	return unfinished(rec)
+	return unfinished(rec, attended)
 }
 
-// sayCommand is what a person says to a release.
+// sayCommand returns a command that gives an operator's input to a release.
 func (a *app) sayCommand(name string, in run.Input, short string) *cobra.Command {
 	return &cobra.Command{
 		Use: name + " CHANNEL", Short: short, Args: args("CHANNEL"),
@@ -162,17 +187,48 @@ func (a *app) sayCommand(name string, in run.Input, short string) *cobra.Command
 	}
 }
 
-// say gives a release what a person says. That is done by who runs the release.
+// say gives an operator's input to a release. The process that runs the release acts on it. If
+// there is no such process, the error contains the command that starts one.
 func (a *app) say(ctx context.Context, channel string, in run.Input) error {
 	return a.withRunner(ctx, func(r *run.Runner) error {
 		rec, err := r.Say(ctx, channel, in, a.note)
 		if err != nil {
 			return err
 		}
-		if a.machine() {
-			return a.value(rec)
+		if err := a.printRecord(rec); err != nil || a.dryRun {
+			return err
 		}
-		a.printf("%s: release %s is %s\n", channel, rec.Release(), rec.State.Status)
-		return nil
+		err = r.AwaitTaken(ctx, rec)
+		if unattended, ok := errors.AsType[*run.UnattendedError](err); ok {
+			fmt.Fprintln(a.streams.Err, view.Line(err))
+			if unattended.Unknown {
+				return nil
+			}
+			return unfinished(rec, err)
+		}
+		return err
+	})
+}
+
+// printRecord prints the state of a release after an operator's input.
+func (a *app) printRecord(rec *run.Record) error {
+	if a.machine() {
+		return a.value(rec)
+	}
+	a.printf("%s: release %s is %s\n", rec.Channel, rec.Release(), rec.State.Status)
+	return nil
+}
+
+// abortRelease aborts the channel's release, with or without another process that runs it.
+func (a *app) abortRelease(ctx context.Context, channel string) error {
+	if a.dryRun {
+		return a.say(ctx, channel, run.Abort)
+	}
+	return a.withRunner(ctx, func(r *run.Runner) error {
+		rec, err := r.Abort(ctx, channel, a.note)
+		if err != nil {
+			return err
+		}
+		return a.printRecord(rec)
 	})
 }

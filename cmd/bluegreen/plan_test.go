@@ -54,7 +54,7 @@ func (d *desk) upgrade(color sdk.Color, version string) {
 	}
 }
 
-// until waits for the status of the release to have the words.
+// until blocks until the status of the release contains the words.
 func (d *desk) until(words string) {
 	d.t.Helper()
 	for range 3600 {
@@ -67,7 +67,7 @@ func (d *desk) until(words string) {
 	d.t.Fatalf("never %q:\n%s", words, out)
 }
 
-// A release by its plan: the deployments and the acceptance are a person's.
+// TestApply runs a release by its plan. An operator does the deployments and the acceptance.
 func TestApply(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		<-time.After(time.Minute)
@@ -99,7 +99,7 @@ func TestApply(t *testing.T) {
 		d.must("retry checkout")
 		d.until("r1 is waiting")
 		d.must("promote checkout")
-		d.upgrade(sdk.Blue, "v3") // else the faulty code would still be there
+		d.upgrade(sdk.Blue, "v3") // otherwise the faulty code would still be there
 		<-time.After(10 * time.Minute)
 		d.until("accept blue")
 		d.must("promote checkout")

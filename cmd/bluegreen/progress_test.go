@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 )
 
-// What takes longer than a second says what it is at, more and more seldom.
+// A command that takes longer than a second prints its activity, at increasing intervals.
 func TestPulse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
@@ -43,11 +43,12 @@ func TestPulse(t *testing.T) {
 		}
 		var none *pulse
 		none.at("nothing", 0)
+		none.label("nothing")
 		none.stop()
 	})
 }
 
-// A Nacos that does not answer is named while it is waited for.
+// While a command waits for Nacos, it prints the address.
 func TestSlowConnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out, errs bytes.Buffer

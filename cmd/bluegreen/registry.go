@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,14 +20,14 @@ import (
 
 func (a *app) registryCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "registry", Short: "Work on the instances that services register", Args: only,
+		Use: "registry", Short: "Manage registered instances of services", Args: only,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(a.guardCommand())
+	cmd.AddCommand(a.guardCommand(), a.restoreCommand())
 	return cmd
 }
 
-// guardFlags are those of registry guard.
+// guardFlags contains the flags of registry guard.
 type guardFlags struct {
 	records          []string
 	colors           colorFlags
@@ -42,14 +43,14 @@ type guardFlags struct {
 func (a *app) guardCommand() *cobra.Command {
 	var f guardFlags
 	cmd := &cobra.Command{
-		Use: "guard SERVICE", Short: "Make instances that carry no SDK follow the rules, until interrupted",
-		Long: `Guard is a process that runs beside a service whose instances carry no SDK, such as
-a Java provider: it sets their enabled flag, weight and metadata through the admin
-API of Nacos 3, as the rules say, and reports to control as one process of each
-colour. Instances stay as they are when it ends; --release hands them back.
+		Use: "guard SERVICE", Short: "Make instances without the SDK follow the rules, until interrupted",
+		Long: `Guard runs next to a service whose instances have no SDK, such as a Java provider. It sets
+their enabled flag, weight and metadata by the rules, through the admin API of Nacos 3, and
+reports as one process of each colour. At its end it leaves the instances unchanged;
+--release restores their own values.
 
-Which half an instance belongs to is told by --color-by or by --blue and --green.
-What is lost beside the SDK: docs/registry.md.`,
+--color-by, or --blue and --green, assign the instances to the colours. docs/registry.md
+says what does not work without the SDK.`,
 		Args: args("SERVICE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.service = args[0]
@@ -63,20 +64,20 @@ What is lost beside the SDK: docs/registry.md.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringSliceVar(&f.records, "record", nil, "names that the service registers under, such as providers:org.example.Order:: (default: SERVICE)")
-	flags.StringVar(&f.colors.by, "color-by", "", "metadata:KEY: the instance's metadata names its colour")
-	flags.StringSliceVar(&f.colors.blue, "blue", nil, "ip, ip:port or CIDR of blue instances; the most exact one wins")
+	flags.StringSliceVar(&f.records, "record", nil, "names under which the service is registered, such as providers:org.example.Order:: (default: SERVICE)")
+	flags.StringVar(&f.colors.by, "color-by", "", "metadata:KEY: key of the instance metadata with the colour")
+	flags.StringSliceVar(&f.colors.blue, "blue", nil, "blue instances: IP addresses, ip:port or CIDR ranges; the most specific entry wins")
 	flags.StringSliceVar(&f.colors.green, "green", nil, "the same for green")
 	flags.StringVar(&f.admin, "admin", "", "host:port[,host:port] of the admin API (default: that of --registry)")
-	flags.DurationVar(&f.poll, "poll", time.Second, "how often the instances are listed")
+	flags.DurationVar(&f.poll, "poll", time.Second, "interval between two reads of the instances")
 	flags.IntVar(&f.fullWeight, "full-weight", registry.FullWeight, "weight of the larger share, 1 to 10000")
-	flags.BoolVar(&f.neutral, "allow-neutral", false, "although instances have no colour; no drain reaches them")
-	flags.BoolVar(&f.release, "release", false, "hand the instances back as they were before, and end")
-	flags.BoolVar(&f.force, "force", false, "with --release: although the service is in an active channel")
+	flags.BoolVar(&f.neutral, "allow-neutral", false, "accept instances without a colour; they are never drained")
+	flags.BoolVar(&f.release, "release", false, "restore the instances' own values, and end")
+	flags.BoolVar(&f.force, "force", false, "with --release: even if the service is in an active channel")
 	return cmd
 }
 
-// config checks the flags.
+// config checks the flags and returns the configuration.
 func (f *guardFlags) config(group string) (guard.Config, error) {
 	if f.fullWeight < 1 || f.fullWeight > 10000 {
 		return guard.Config{}, usagef("--full-weight %d: want 1 to 10000", f.fullWeight)
@@ -91,7 +92,7 @@ func (f *guardFlags) config(group string) (guard.Config, error) {
 	}, err
 }
 
-// guard runs one guard for each colour until the context ends.
+// guard applies the rules to external instances until ctx ends. It runs one guard for each colour.
 func (a *app) guard(ctx context.Context, f guardFlags) error {
 	target, err := a.target.resolve()
 	if err != nil {
@@ -108,7 +109,7 @@ func (a *app) guard(ctx context.Context, f guardFlags) error {
 	if len(f.records) == 0 {
 		f.records = []string{f.service}
 	}
-	for _, record := range f.records { // so that a wrong address or API is told at once
+	for _, record := range f.records { // reports a wrong address or API at once
 		if _, err := api.List(ctx, cfg.Group, record); err != nil {
 			return err
 		}
@@ -137,7 +138,7 @@ func (a *app) guard(ctx context.Context, f guardFlags) error {
 	return nil
 }
 
-// guardClient follows the rules as a process of the colour.
+// guardClient returns a client that follows the rules like a process of the colour.
 func guardClient(cfg nacos.Config, service string, color sdk.Color, log *slog.Logger) (*sdk.Client, error) {
 	cfg.Logger = log
 	n, err := nacos.Open(cfg)
@@ -159,13 +160,9 @@ func guardClient(cfg nacos.Config, service string, color sdk.Color, log *slog.Lo
 	return client, nil
 }
 
-// releaseGuarded hands instances back.
+// releaseGuarded restores external instances to their state before the guard.
 func (a *app) releaseGuarded(ctx context.Context, f guardFlags) error {
-	target, err := a.target.resolve()
-	if err != nil {
-		return err
-	}
-	api, err := target.admin(f.admin)
+	target, api, err := a.registryAdmin(f.admin)
 	if err != nil {
 		return err
 	}
@@ -177,22 +174,40 @@ func (a *app) releaseGuarded(ctx context.Context, f guardFlags) error {
 	if len(f.records) == 0 {
 		f.records = []string{f.service}
 	}
+	edited := map[string][]guard.Instance{}
 	for _, record := range f.records {
 		list, err := api.List(ctx, target.RegistryGroup, record)
 		if err != nil {
 			return err
 		}
-		for _, e := range guard.Release(list) {
+		edits := guard.Release(list)
+		for _, e := range edits {
 			if err := api.Edit(ctx, target.RegistryGroup, record, e); err != nil {
 				return err
 			}
 			f.edited(record, e)
 		}
+		if len(edits) > 0 {
+			list, err = api.List(ctx, target.RegistryGroup, record) // with the instances' own metadata
+			if err != nil {
+				return err
+			}
+			edited[record] = slices.DeleteFunc(list, func(i guard.Instance) bool {
+				return !slices.ContainsFunc(edits, func(e guard.Edit) bool { return e.Address() == i.Address() && e.Cluster == i.Cluster })
+			})
+		}
 	}
+	if len(edited) == 0 {
+		return nil
+	}
+	if err := target.forget(edited); err != nil {
+		return fmt.Errorf("the instances are as before, but Nacos remembers the edits: %w", err)
+	}
+	a.printf("Nacos forgets these edits within %s\n", forgetTime)
 	return nil
 }
 
-// released refuses while the service is in an active channel.
+// released returns an error if the service is in an active channel.
 func released(ctx context.Context, s *store.Store, service string) error {
 	ix, err := s.Index(ctx)
 	if err != nil {

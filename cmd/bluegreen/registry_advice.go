@@ -2,34 +2,21 @@ package main
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// maxWrites is how many writes a second a registry is taken to bear beside its
-// daily work; see docs/registry.md.
-const maxWrites = 200
-
-// adviseJitter suggests a longer random delay where a change of the rules could
-// make all processes with a colour write too much at once; one record each is
-// assumed. It returns nothing if the delay is long enough.
-func adviseJitter(jitter time.Duration, reports []sdk.Report) []store.Finding {
-	records := 0
-	for i := range reports {
-		if reports[i].Identity.Color != sdk.Neutral {
-			records++
-		}
-	}
-	advised := registry.AdviseJitter(records, maxWrites)
-	if advised <= jitter {
+// adviseJitter suggests a longer random delay if the operator's setting can cause too many
+// simultaneous writes. It returns nothing if releases choose the delay themselves.
+func adviseJitter(s sdk.Settings, reports []sdk.Report) []store.Finding {
+	advised := store.AdviseJitter(len(reports))
+	if s.JitterMax == nil || advised <= s.Jitter() {
 		return nil
 	}
 	return []store.Finding{{
 		Severity: store.Notice, Where: "settings",
-		Text: fmt.Sprintf("a change of the rules makes up to %d processes write within %s; more than %d writes a second are likely", records, jitter, maxWrites),
+		Text: fmt.Sprintf("a change of the rules makes %d processes write within %s, which is more than a registry is sure to take", len(reports), s.Jitter()),
 		Mend: "bluegreen settings --jitter-max " + advised.String(),
 	}}
 }

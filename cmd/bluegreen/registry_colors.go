@@ -9,20 +9,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// colorFlags tell which half an instance without the SDK belongs to.
+// colorFlags determines the colour of instances without the SDK.
 type colorFlags struct {
 	by          string
 	blue, green []string
 }
 
-// place is where instances of a colour are: an address, or all of a network.
+// place is an address or a network that belongs to a colour.
 type place struct {
 	network netip.Prefix
 	port    int // 0: any
 	color   sdk.Color
 }
 
-// parse returns what tells an instance's colour.
+// parse returns a function that returns the colour of an instance.
 func (f *colorFlags) parse() (func(guard.Instance) sdk.Color, error) {
 	listed := len(f.blue)+len(f.green) > 0
 	switch {
@@ -36,7 +36,7 @@ func (f *colorFlags) parse() (func(guard.Instance) sdk.Color, error) {
 			return nil, usagef("--color-by %q: want metadata:KEY", f.by)
 		}
 		return func(i guard.Instance) sdk.Color {
-			color, _ := sdk.ParseColor(i.Metadata[key]) // what is no colour is nobody's
+			color, _ := sdk.ParseColor(i.Metadata[key]) // an invalid colour is neutral
 			return color
 		}, nil
 	}
@@ -59,7 +59,7 @@ func (f *colorFlags) parse() (func(guard.Instance) sdk.Color, error) {
 	return func(i guard.Instance) sdk.Color { return colorAt(places, i) }, nil
 }
 
-// parsePlace reads ip, ip:port and CIDR.
+// parsePlace parses an IP address, ip:port or a CIDR.
 func parsePlace(text string) (place, error) {
 	if network, err := netip.ParsePrefix(text); err == nil {
 		return place{network: network.Masked()}, nil
@@ -74,7 +74,7 @@ func parsePlace(text string) (place, error) {
 	return place{network: netip.PrefixFrom(ap.Addr(), ap.Addr().BitLen()), port: int(ap.Port())}, nil
 }
 
-// colorAt is the colour of the most exact place that the instance is in.
+// colorAt returns the colour of the most specific place that contains the instance.
 func colorAt(places []place, i guard.Instance) sdk.Color {
 	ip, err := netip.ParseAddr(i.IP)
 	if err != nil {

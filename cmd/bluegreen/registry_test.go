@@ -11,29 +11,36 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// java registers an instance as a client without the SDK does, until the test ends.
-func java(t *testing.T, addr, service, ip, zone string) {
+// java registers an instance like a client without the SDK, until the test ends. The returned
+// function registers it again with another weight.
+func java(t *testing.T, addr, service, ip, zone string) (again func(weight float64)) {
 	t.Helper()
-	r := &records{Target{Nacos: nacos.Config{Address: addr}, RegistryGroup: "DEFAULT_GROUP"}}
-	proxy, end, err := r.open()
+	target := Target{Nacos: nacos.Config{Address: addr}, RegistryGroup: "DEFAULT_GROUP"}
+	proxy, end, err := target.records().Open()
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(end)
-	_, err = proxy.RegisterInstance(service, "DEFAULT_GROUP", model.Instance{
-		Ip: ip, Port: 20880, Enable: true, Healthy: true, Ephemeral: true, Weight: 1, Metadata: map[string]string{"zone": zone, "weight": "100"},
-	})
-	if err != nil {
-		t.Fatal(err)
+	again = func(weight float64) {
+		t.Helper()
+		_, err := proxy.RegisterInstance(service, "DEFAULT_GROUP", model.Instance{
+			Ip: ip, Port: 20880, Enable: true, Healthy: true, Ephemeral: true, Weight: weight, Metadata: map[string]string{"zone": zone, "weight": "100"},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
+	again(1)
+	return again
 }
 
-// safeBuffer is written by a command while the test reads.
+// safeBuffer is a buffer that a command can write while the test reads it.
 type safeBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -51,14 +58,13 @@ func (s *safeBuffer) String() string {
 	return s.b.String()
 }
 
-// A service without the SDK goes through a release, and is handed back.
-func TestGuardOverNacos(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes seconds of real time")
-	}
+// A service without the SDK takes part in a release. Afterwards its instances are restored.
+func TestGuardOverNacos(t *testing.T) { apart(t, testGuardOverNacos) }
+
+func testGuardOverNacos(t *testing.T) {
 	srv := devstack.RunT(t)
 	const record = "providers:org.example.Order::"
-	java(t, srv.Addr(), record, "10.0.0.1", "blue")
+	again := java(t, srv.Addr(), record, "10.0.0.1", "blue")
 	java(t, srv.Addr(), record, "10.0.0.2", "green")
 	run := func(ctx context.Context, line string) (int, string) {
 		var out safeBuffer
@@ -93,15 +99,9 @@ func TestGuardOverNacos(t *testing.T) {
 	})
 	const fast = " --settle 100ms --quiet 300ms --poll 100ms --timeout 60s"
 	must("channel create checkout --services order")
-	deadline := time.After(time.Minute)
-	for guarded := false; !guarded; { // once both colours have reported, the waits below expect them
-		guarded = strings.Count(must("get checkout"), "order/") >= 2 || strings.Count(must("get checkout -o json"), "guarded") >= 2
-		select {
-		case <-time.After(50 * time.Millisecond):
-		case <-deadline:
-			t.Fatal("not within a minute: the guard reports")
-		}
-	}
+	eventually.True(t, "both colours have reported: the waits below expect them", func() bool {
+		return strings.Count(must("get checkout"), "order/") >= 2 || strings.Count(must("get checkout -o json"), "guarded") >= 2
+	})
 	must("wait checkout" + fast)
 	must("activate checkout" + fast)
 	is("active", "10.0.0.1", true, 100, "blue")
@@ -126,6 +126,9 @@ func TestGuardOverNacos(t *testing.T) {
 			t.Errorf("released %s has metadata %v, want its own", i.Ip, i.Metadata)
 		}
 	}
+	srv.StepClock(61 * time.Second)
+	again(3)
+	is("a minute later, by the provider's own word", "10.0.0.1", true, 3, "")
 }
 
 func TestGuardUsage(t *testing.T) {
@@ -174,6 +177,38 @@ func TestColorOf(t *testing.T) {
 	for value, want := range map[string]sdk.Color{"blue": sdk.Blue, "GREEN": sdk.Green, "": sdk.Neutral, "red": sdk.Neutral} {
 		if got := by(guard.Instance{Metadata: map[string]string{"zone": value}}); got != want {
 			t.Errorf("zone %q is %s, want %s", value, got, want)
+		}
+	}
+}
+
+// registry restore makes Nacos forget edits from the console within a minute.
+func TestRestoreOverNacos(t *testing.T) { apart(t, testRestoreOverNacos) }
+
+func testRestoreOverNacos(t *testing.T) {
+	srv := devstack.RunT(t)
+	java(t, srv.Addr(), "order", "10.0.0.1", "blue")
+	java(t, srv.Addr(), "order", "10.0.0.2", "green")
+	weight := 7.0
+	for _, ip := range []string{"10.0.0.1", "10.0.0.2"} {
+		if err := srv.UpdateInstance("", "order", ip, 20880, devstack.Overlay{Weight: &weight}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	restore := func(line string, want int) {
+		t.Helper()
+		var out safeBuffer
+		code := Run(t.Context(), Streams{Out: &out, Err: &out}, append(strings.Fields("registry restore order --wait 1ms "+line), "--nacos", srv.Addr()))
+		if code != want {
+			t.Errorf("registry restore order %s: exit %d, want %d\n%s", line, code, want, out.String())
+		}
+	}
+	restore("--instance 10.0.0.9:1", exitUsage)
+	restore("--instance 10.0.0.1:20880", exitOK)
+	srv.StepClock(61 * time.Second)
+	restore("--instance 10.0.0.1:20880", exitOK) // Nacos builds its lists again
+	for _, i := range srv.Instances("", "order") {
+		if want := map[string]float64{"10.0.0.1": 1, "10.0.0.2": 7}[i.Ip]; i.Weight != want || !i.Enable {
+			t.Errorf("%s has weight %g, enabled=%t, want %g", i.Ip, i.Weight, i.Enable, want)
 		}
 	}
 }

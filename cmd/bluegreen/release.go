@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -10,22 +11,23 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// move runs an operation that ends in a document.
+// move runs an operation that returns a document, and prints it. If a wait has failed, it prints the
+// document as text next to the error: the operation may be published already.
 func (a *app) move(ctx context.Context, f func(s *store.Store) (store.Doc, error)) error {
 	return a.withStore(ctx, func(s *store.Store, _ *Connection) error {
 		doc, err := f(s)
-		if err != nil {
+		if _, isHeld := errors.AsType[*store.WaitError](err); err != nil && (!isHeld || doc.Channel == nil || a.machine()) {
 			return err
 		}
 		if a.machine() {
 			return a.value(doc.Channel)
 		}
 		a.printf("%s\n", channelLine(doc.Channel))
-		return nil
+		return err
 	})
 }
 
-// drain runs an operation that ends in a certificate.
+// drain runs an operation that returns a certificate, and prints it.
 func (a *app) drain(ctx context.Context, f func(s *store.Store) (*store.Certificate, error)) error {
 	return a.withStore(ctx, func(s *store.Store, _ *Connection) error {
 		cert, err := f(s)
@@ -40,7 +42,7 @@ func (a *app) activateCommand() *cobra.Command {
 	var release sdk.Release
 	var stable string
 	cmd := &cobra.Command{
-		Use: "activate CHANNEL", Short: "Start a release: every request keeps to one colour from now on",
+		Use: "activate CHANNEL", Short: "Begin a release: from now on each request stays on one colour",
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if stable != "" {
@@ -56,13 +58,13 @@ func (a *app) activateCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&release.ID, "release", "", "name of the release")
-	cmd.Flags().StringVar(&stable, "stable", "", "the colour that runs the old code until the end")
+	cmd.Flags().StringVar(&stable, "stable", "", "colour that keeps the old code until the end")
 	return a.waits.add(cmd)
 }
 
 func (a *app) openCommand() *cobra.Command {
 	return a.waits.add(&cobra.Command{
-		Use: "open CHANNEL COLOUR", Short: "Bring a colour in: registered everywhere, without a share yet",
+		Use: "open CHANNEL COLOUR", Short: "Register the instances of a colour again, still without traffic",
 		Args: args("CHANNEL", "COLOUR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			color, err := parseColor(args[1])
@@ -76,7 +78,7 @@ func (a *app) openCommand() *cobra.Command {
 
 func (a *app) shareCommand() *cobra.Command {
 	return a.waits.add(&cobra.Command{
-		Use: "share CHANNEL blue=N green=M", Short: "Set how new requests split",
+		Use: "share CHANNEL blue=N green=M", Short: "Split new requests between the colours",
 		Args: func(cmd *cobra.Command, got []string) error {
 			if len(got) == 0 {
 				return usagef("%s: CHANNEL is missing", cmd.CommandPath())
@@ -96,7 +98,7 @@ func (a *app) shareCommand() *cobra.Command {
 
 func (a *app) promoteCommand() *cobra.Command {
 	return a.waits.add(&cobra.Command{
-		Use: "promote CHANNEL [COLOUR]", Short: "Let a release go on; with a colour: let it run everything, base groups and jobs too",
+		Use: "promote CHANNEL [COLOUR]", Short: "Continue a waiting release; with a colour: give it all consumer groups and jobs",
 		Args: oneOr("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
@@ -116,9 +118,10 @@ func (a *app) promoteCommand() *cobra.Command {
 func (a *app) closeCommand() *cobra.Command {
 	return a.waits.add(&cobra.Command{
 		Use: "close CHANNEL COLOUR", Short: "Drain a colour and certify it",
-		Long: `Close drains a colour: no new requests; groups and jobs handed over; silent in two
-rounds of reports; out of the registry; quiet. Between the steps it waits for every
-process. It prints the certificate.`,
+		Long: `Close drains a colour. It ends new requests, moves consumer groups and jobs to the other
+colour, waits until nothing is in flight, and removes the instances from the registry. After
+each step it waits for all processes. It prints the certificate; you can then restart the
+processes of the colour.`,
 		Args: args("CHANNEL", "COLOUR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			color, err := parseColor(args[1])
@@ -126,6 +129,7 @@ process. It prints the certificate.`,
 				return err
 			}
 			return a.drain(cmd.Context(), func(s *store.Store) (*store.Certificate, error) {
+				a.warnUneven(cmd.Context(), s, args[0])
 				return s.Close(cmd.Context(), args[0], color)
 			})
 		},
@@ -135,22 +139,24 @@ process. It prints the certificate.`,
 func (a *app) abortCommand() *cobra.Command {
 	var hard bool
 	cmd := &cobra.Command{
-		Use: "abort CHANNEL [COLOUR]", Short: "Take a release, or a colour, back at once",
-		Long: `Abort CHANNEL ends what the channel's release does: everything goes to the colour
-with the old code, and stays there until somebody says retry or give-up. Who runs
-the release does it.
+		Use: "abort CHANNEL [COLOUR]", Short: "Shift all traffic back to the old code at once",
+		Long: `Abort CHANNEL aborts the release of the channel: all traffic goes to the colour with the old
+code until somebody runs retry or give-up. It works whether another process runs the
+release or not, and it ends a running deployment. It exits 0 when the new code gets no more
+requests and the release is aborted.
 
-With a colour, abort does it itself. It takes the colour's share, groups and jobs in one publish that waits for
-nobody. The colour leaves the registry when it is silent, at the latest after
---abort-limit. With --hard it leaves in the same publish: what is under way on it
-crosses to the other colour.`,
+Abort CHANNEL COLOUR shifts the traffic away from a colour, without a release. In both cases
+the first publish takes the share, consumer groups and jobs from the colour and waits for no
+process. The colour leaves the registry when nothing is in flight on it, at the latest after
+--abort-limit. With --hard it leaves at once: its in-flight requests continue on the other
+colour.`,
 		Args: oneOr("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				if hard {
 					return usagef("abort: --hard needs a colour")
 				}
-				return a.say(cmd.Context(), args[0], run.Abort)
+				return a.abortRelease(cmd.Context(), args[0])
 			}
 			color, err := parseColor(args[1])
 			if err != nil {
@@ -161,19 +167,19 @@ crosses to the other colour.`,
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&hard, "hard", false, "leave the registry at once")
+	cmd.Flags().BoolVar(&hard, "hard", false, "remove the colour from the registry at once")
 	return a.waits.add(cmd)
 }
 
 func (a *app) finishCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "finish CHANNEL", Short: "End a release: both colours full, 1:1, requests mix again",
+		Use: "finish CHANNEL", Short: "End a release: traffic is split evenly and requests no longer stay on a colour",
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.move(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Finish(cmd.Context(), args[0]) })
 		},
 	}
-	cmd.Flags().BoolVar(&a.waits.mixed, "mixed-versions", false, "although the colours report different versions")
+	cmd.Flags().BoolVar(&a.waits.mixed, "mixed-versions", false, "accept different versions on the two colours")
 	return a.waits.add(cmd)
 }
 
@@ -181,10 +187,10 @@ func (a *app) undoCommand() *cobra.Command {
 	var revision int64
 	cmd := &cobra.Command{
 		Use: "undo CHANNEL", Short: "Publish the rules of an earlier revision again",
-		Long: `Undo publishes what an earlier revision said, under a new one: shares, entry rules,
-key and whenEmpty; of an idle channel the services, too. It refuses what takes more
-than one publish of a release: to bring a colour in or take it out, to begin or to end a
-release. "history CHANNEL" has the revisions.`,
+		Long: `Undo publishes the shares, entry rules, key and whenEmpty of an earlier revision as a new
+revision; in a channel without a release the services, too. It is refused if the change
+needs more than one publish: if a colour would join or leave, or if a release would begin or
+end. "bluegreen history CHANNEL" lists the revisions.`,
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if revision < 0 {
@@ -193,6 +199,6 @@ release. "history CHANNEL" has the revisions.`,
 			return a.move(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Undo(cmd.Context(), args[0], revision) })
 		},
 	}
-	cmd.Flags().Int64Var(&revision, "to-revision", 0, "which one; 0 is the last one with other rules")
+	cmd.Flags().Int64Var(&revision, "to-revision", 0, "revision to restore; 0: the last one with other rules")
 	return a.waits.add(cmd)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// table writes aligned columns.
+// table writes rows with aligned columns.
 func table(out io.Writer, rows [][]string) {
 	var b bytes.Buffer
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -28,10 +28,10 @@ func table(out io.Writer, rows [][]string) {
 	}
 }
 
-// count is a number of processes.
+// count formats a number of processes.
 func count(n int) string { return view.Count(n) }
 
-// channelLine says in one line how a channel stands.
+// channelLine summarizes the state of a channel in one line.
 func channelLine(ch *sdk.Channel) string {
 	if !ch.IsActive() {
 		return fmt.Sprintf("%s  revision %d  idle  %s", ch.Name, ch.Revision, strings.Join(ch.Services, ", "))
@@ -59,7 +59,8 @@ func certificateLine(c *store.Certificate) string {
 	return fmt.Sprintf("%s/%s  %s  (revision %d, %s, by %s, quiet for %s)", c.Channel, c.Color, state, c.Revision, stamp(c.At), c.By, c.Quiet)
 }
 
-// writeCertificate prints a certificate, with its roster or only what is wrong.
+// writeCertificate prints a certificate. If roster is false, it prints only the problems and not
+// the processes.
 func writeCertificate(out io.Writer, c *store.Certificate, roster bool) {
 	fmt.Fprintln(out, certificateLine(c))
 	for _, f := range c.Forced {
@@ -92,8 +93,8 @@ func dash(s string) string {
 	return s
 }
 
-// writeStatus prints a channel as a tree: rules, certificates, processes, and
-// what would hold a wait.
+// writeStatus prints the state of a channel: its rules, certificates and processes, and the
+// blockers of the next step.
 func writeStatus(out io.Writer, st *store.Status) {
 	ch := st.Channel
 	rows := [][]string{
@@ -110,7 +111,7 @@ func writeStatus(out io.Writer, st *store.Status) {
 	if ch.IsActive() {
 		rows = append(rows, []string{"When empty:", string(ch.WhenEmpty)})
 	}
-	rows = append(rows, []string{"Converged:", fmt.Sprintf("%d of %s", st.Converged, count(len(st.Processes)+st.Others))})
+	rows = append(rows, []string{"Converged:", fmt.Sprintf("%d of %s", st.Converged, count(st.Expected()))})
 	if st.Unreadable != "" {
 		rows = append(rows, []string{"Agents:", "UNREADABLE: " + st.Unreadable})
 	}

@@ -14,11 +14,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/input/text"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// simulation is what simulate is asked.
+// simulation contains the flags of simulate.
 type simulation struct {
 	traffic, key    string
 	stage           string
@@ -28,28 +30,28 @@ type simulation struct {
 	seed            uint64
 }
 
-// maxRequests bounds what simulate makes up.
+// maxRequests limits the number of generated requests.
 const maxRequests = 1_000_000
 
 func (a *app) simulateCommand() *cobra.Command {
 	var q simulation
 	cmd := &cobra.Command{
-		Use: "simulate FILE", Short: "Send traffic through a plan's steps, by the functions that processes use",
-		Long: `Simulate sends requests through every document that a release by this plan
-publishes, with the functions by which processes decide: how they split, how many
-users come to the other colour, and how many calls leave the colour of their request.
+		Use: "simulate FILE", Short: "Simulate the traffic in each step of a plan",
+		Long: `Simulate sends requests through all documents that a release by this plan publishes, and
+calls the functions by which processes decide. It prints the split of the requests, how
+many users change their colour, and how many calls leave the colour of their request.
 
-The requests are made up, the same for the same --seed, or come from a file with one
-JSON object a line (--traffic, - for the standard input):
+Requests are generated; the same --seed generates the same ones. Or they come from a file
+with one JSON object a line (--traffic, - for standard input):
   {"seed": 7, "user": "ann", "attributes": {"user-id": "ann"}, "calls": ["order", "payment"]}
-A line may say when its request began ("at": "2026-12-24T08:00:00Z"), for rules that hold
-at times or end; others begin at --at.
+A line may have a start time ("at": "2026-12-24T08:00:00Z"), for rules that depend on the
+time; other requests start at --at.
 
-The channel is read from Nacos, with the lists of ids that its rules name. --list tries
-another one in place of a list. With --services no Nacos is needed.`,
+The command reads the channel, and the lists of ids that its rules use, from Nacos. --list
+replaces a list by a file. With --services it does not need Nacos.`,
 		Args: args("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, p, err := readPlan(args[0])
+			text, p, err := a.readPlan(args[0])
 			if err != nil {
 				return err
 			}
@@ -59,7 +61,7 @@ another one in place of a list. With --services no Nacos is needed.`,
 			}
 			last := stages[len(stages)-1]
 			p = last.Plan
-			setting, err := q.setting()
+			setting, err := a.setting(q)
 			if err != nil {
 				return err
 			}
@@ -71,7 +73,13 @@ another one in place of a list. With --services no Nacos is needed.`,
 			if err != nil {
 				return err
 			}
-			out, err := foresight.Simulate(ch, p, traffic, setting)
+			pulse := a.startPulse("simulating")
+			defer pulse.stop()
+			setting.Progress = func(document, of int) {
+				pulse.label(fmt.Sprintf("simulating document %d of %d with %d requests", document, of, len(traffic)))
+			}
+			out, err := foresight.SimulateContext(cmd.Context(), ch, p, traffic, setting)
+			pulse.stop()
 			if err != nil {
 				return err
 			}
@@ -84,22 +92,22 @@ another one in place of a list. With --services no Nacos is needed.`,
 	}
 	stageFlag(cmd, &q.stage, "the stage of the plan (default: the last one)")
 	f := cmd.Flags()
-	f.StringVar(&q.traffic, "traffic", "", "file of recorded requests, one JSON object a line; - is the standard input")
-	f.StringSliceVar(&q.services, "services", nil, "the channel's services, in place of asking Nacos")
-	f.StringVar(&q.key, "key", "", "with --services: the channel's key attribute")
-	f.StringVar(&q.at, "at", "", "when requests begin that do not say it, as in RFC 3339 (default now)")
-	f.StringArrayVar(&q.lists, "list", nil, "a list of ids from a file, one a line: name=file; may be repeated")
-	f.IntVar(&q.requests, "requests", 10_000, "how many requests are made up")
-	f.IntVar(&q.users, "users", 1_000, "of how many users")
-	f.Uint64Var(&q.seed, "seed", 1, "another one gives other requests")
+	f.StringVar(&q.traffic, "traffic", "", "file with recorded requests, one JSON object a line; - is standard input")
+	f.StringSliceVar(&q.services, "services", nil, "services of the channel; without the flag they are read from Nacos")
+	f.StringVar(&q.key, "key", "", "with --services: key attribute of the channel")
+	f.StringVar(&q.at, "at", "", "start time of requests that have none, as in RFC 3339 (default now)")
+	f.StringArrayVar(&q.lists, "list", nil, "replace a list of ids by a file: name=file; repeatable")
+	f.IntVar(&q.requests, "requests", 10_000, "number of generated requests")
+	f.IntVar(&q.users, "users", 1_000, "number of generated users")
+	f.Uint64Var(&q.seed, "seed", 1, "seed of the generated requests")
 	return cmd
 }
 
-// setting is the time, and the lists that come from files.
-func (q simulation) setting() (s foresight.Setting, err error) {
+// setting returns the start time and the lists that come from files.
+func (a *app) setting(q simulation) (s foresight.Setting, err error) {
 	s.At = time.Now()
 	if q.at != "" {
-		if s.At, err = moment(q.at); err != nil {
+		if s.At, err = value.Time(q.at); err != nil {
 			return s, usagef("--at %w", err)
 		}
 	}
@@ -108,11 +116,11 @@ func (q simulation) setting() (s foresight.Setting, err error) {
 		if !ok {
 			return s, usagef("--list %q: want name=file", item)
 		}
-		ids, err := os.ReadFile(file)
+		read, err := a.readIDs(file, "")
 		if err != nil {
 			return s, err
 		}
-		l, err := condition.NewList(condition.Header{Name: name}, string(ids))
+		l, err := condition.NewList(condition.Header{Name: strings.TrimSpace(name)}, read.Text())
 		if err != nil {
 			return s, usageError{fmt.Errorf("--list %s: %w", item, err)}
 		}
@@ -121,8 +129,8 @@ func (q simulation) setting() (s foresight.Setting, err error) {
 	return s, nil
 }
 
-// simulated is the channel that the plan is tried on. The lists that its rules name are
-// added to the setting.
+// simulated returns the channel for the simulation. It adds the lists that the channel's rules use
+// to the setting.
 func (a *app) simulated(ctx context.Context, p *plan.Plan, q simulation, setting *foresight.Setting) (*sdk.Channel, error) {
 	if q.key != "" && len(q.services) == 0 {
 		return nil, usagef("simulate: --key needs --services; the channel in Nacos has its own")
@@ -175,10 +183,10 @@ func (q simulation) requestsFor(ch *sdk.Channel) ([]foresight.Request, error) {
 		if err != nil {
 			return nil, err
 		}
-		defer func() { _ = file.Close() }() // it was only read
+		defer func() { _ = file.Close() }() // errors of a file that was only read do not matter
 		in = file
 	}
-	traffic, err := foresight.ReadTraffic(in)
+	traffic, err := foresight.ReadTraffic(text.Reader(in))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", q.traffic, err)
 	}

@@ -11,22 +11,22 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 )
 
-// stageFlag adds the flag that chooses one stage of a plan.
+// stageFlag adds the flag that selects one stage of a plan.
 func stageFlag(cmd *cobra.Command, stage *string, usage string) {
 	cmd.Flags().StringVar(stage, "stage", "", usage)
 }
 
-// stage is one stage of a plan, or a plan without any.
+// stage is one stage of a plan, or a plan without stages.
 type stage struct {
 	*plan.Plan
 	text   string
 	nacos  plan.Nacos
 	manual bool
-	before *stage // that must have passed; nil for the first one
+	before *stage // the stage that must be completed first; nil for the first stage
 }
 
-// stagesOf are the stages of a plan, or the one that was asked for. A plan without
-// any is one stage.
+// stagesOf returns the stages of a plan, or only the selected one. A plan without stages counts as
+// one stage.
 func stagesOf(text string, p *plan.Plan, only string) (all []*stage, err error) {
 	var before *stage
 	for i, name := range p.StageNames() {
@@ -50,15 +50,15 @@ func stagesOf(text string, p *plan.Plan, only string) (all []*stage, err error) 
 	return all, nil
 }
 
-// at is the command for another Nacos.
+// at returns a copy of the app that uses another Nacos.
 func (a *app) at(place plan.Nacos) *app {
 	there := *a
 	there.target.place = place
 	return &there
 }
 
-// applyStages runs the stages one after the other. asked says that a person has
-// asked for the only one.
+// applyStages runs the stages one after the other. asked means that the operator has selected the
+// stage explicitly.
 func (a *app) applyStages(ctx context.Context, all []*stage, asked bool) error {
 	for _, s := range all {
 		if s.before != nil && !a.dryRun {
@@ -73,7 +73,7 @@ func (a *app) applyStages(ctx context.Context, all []*stage, asked bool) error {
 	return nil
 }
 
-// passed makes sure that a stage is completed by the same plan.
+// passed returns an error unless the stage is completed with the same plan.
 func (a *app) passed(ctx context.Context, s *stage) error {
 	return a.withRunner(ctx, func(r *run.Runner) error {
 		rec, err := r.Get(ctx, s.Channel)

@@ -26,7 +26,7 @@ stages:
   manual: true
 `
 
-// through lets a release pass whose deployments are a person's.
+// through completes a release with manual deployments.
 func (d *desk) through(channel, version string) {
 	d.t.Helper()
 	for _, c := range sdk.Colors {
@@ -41,8 +41,8 @@ func (d *desk) through(channel, version string) {
 	}
 }
 
-// A plan with stages: the second one begins when the first is completed by the same
-// text and a person says so, also with another process.
+// The second stage begins only after the first one is completed with the same text and an operator
+// starts it. Another process can run it.
 func TestStages(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		<-time.After(time.Minute)
@@ -78,7 +78,7 @@ func TestStages(t *testing.T) {
 		}
 		d.fails("status checkout", exitError, "no release")
 		other := planFile(t, strings.Replace(stagedPlan, "hold: 1m", "hold: 2m", 1))
-		d.fails("apply --stage production "+other, exitError, "stage pre: has not passed: it was run by another plan")
+		d.fails("apply --stage production "+other, exitError, "stage pre: has not passed: it used another plan")
 		go apply("apply --stage production " + file)
 		d.through("checkout", "v3")
 		if got := <-done; !strings.HasPrefix(got, "exit 0\n") || !strings.Contains(got, "checkout: release r1 is completed") {
@@ -90,7 +90,7 @@ func TestStages(t *testing.T) {
 	})
 }
 
-// A stage says where its Nacos is; the rest is as for all.
+// A stage can select its own Nacos. All other settings are the general ones.
 func TestStageTarget(t *testing.T) {
 	t.Setenv("BLUE_GREEN_NACOS_USERNAME", "all")
 	t.Setenv("PRE_PASSWORD", "secret")

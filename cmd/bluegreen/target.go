@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
-	"os"
 	"strings"
 	"time"
 
@@ -12,28 +11,30 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/internal/nacostls"
+	"github.com/bluegreen-go/bluegreen/internal/input/address"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// defaultAddress is where bluegreen dev listens.
+// defaultAddress is the default address of bluegreen dev.
 const defaultAddress = "127.0.0.1:8848"
 
-// Target says which Nacos a command talks to.
+// Target describes the Nacos servers that a command uses.
 type Target struct {
-	// Nacos is where the rules and the reports are, and who asks.
+	// Nacos is the server with the rules and reports, and the credentials.
 	Nacos nacos.Config
-	// Registry is the host:port[,host:port] of the Nacos where services register,
-	// for the same user; "" is that of the rules.
+	// Registry is the host:port[,host:port] of the Nacos where services register. It uses the same
+	// credentials. If it is "", services register in the Nacos of the rules.
 	Registry string
-	// RegistryNamespace is the namespace id there; "" is that of the rules.
+	// RegistryNamespace is the namespace ID in the registry; "": the namespace of the rules.
 	RegistryNamespace string
-	// RegistryGroup is the group there.
+	// RegistryGroup is the group in the registry.
 	RegistryGroup string
 }
 
-// registry is the Nacos where services register.
+// registry returns the configuration of the Nacos where services register.
 func (t Target) registry() nacos.Config {
 	c := t.Nacos
 	if t.Registry != "" {
@@ -43,15 +44,15 @@ func (t Target) registry() nacos.Config {
 	return c
 }
 
-// targetFlags are the flags that say which Nacos. Each of those that stand for
-// a variable of sdk/nacos wins over it.
+// targetFlags contains the flags that select the Nacos servers. A flag has priority over the
+// variable of package sdk/nacos with the same meaning.
 type targetFlags struct {
 	set    *pflag.FlagSet
-	target Target     // what no variable says
-	place  plan.Nacos // of the stage of a plan; what it says wins over flags and variables
+	target Target     // the values that have no variable
+	place  plan.Nacos // from the stage of a plan; has priority over flags and variables
 }
 
-// nacosFlags are the flags that stand for variables.
+// nacosFlags lists the flags that correspond to variables.
 var nacosFlags = []struct {
 	name, variable, usage string
 	bool                  bool
@@ -85,7 +86,7 @@ func (t *targetFlags) flags(f *pflag.FlagSet) {
 	f.StringVar(&t.target.RegistryGroup, "registry-group", constant.DEFAULT_GROUP, "group where services register")
 }
 
-// flag returns the value that the command line has for a variable.
+// flag returns the flag that corresponds to a variable, and its value.
 func (t *targetFlags) flag(variable string) (name, value string, given bool) {
 	for _, n := range nacosFlags {
 		if n.variable == variable {
@@ -96,7 +97,8 @@ func (t *targetFlags) flag(variable string) (name, value string, given bool) {
 	return "", "", false
 }
 
-// lookup asks the command line, then the environment.
+// lookup returns the value of a variable from the stage of the plan, the command line or the
+// environment, in this order.
 func (t *targetFlags) lookup(variable string) string {
 	if value := t.placed(variable); value != "" {
 		return value
@@ -107,17 +109,17 @@ func (t *targetFlags) lookup(variable string) string {
 	if _, value, given := t.flag(variable); given {
 		return value
 	}
-	if variable == nacos.EnvAddress || variable == nacos.EnvEndpoint { // one replaces the other
+	if variable == nacos.EnvAddress || variable == nacos.EnvEndpoint { // a flag for one of them replaces both variables
 		for _, other := range []string{nacos.EnvAddress, nacos.EnvEndpoint} {
 			if _, _, given := t.flag(other); given {
 				return ""
 			}
 		}
 	}
-	return os.Getenv(variable)
+	return value.Getenv(variable)
 }
 
-// placed is what the stage of a plan says of a variable.
+// placed returns the value of a variable from the stage of a plan.
 func (t *targetFlags) placed(variable string) string {
 	switch {
 	case variable == nacos.EnvAddress && t.place.Address != "":
@@ -125,18 +127,18 @@ func (t *targetFlags) placed(variable string) string {
 	case variable == nacos.EnvNamespace && t.place.Namespace != "":
 		return t.place.Namespace
 	case t.place.FromEnv[variable] != "":
-		return os.Getenv(t.place.FromEnv[variable])
+		return value.Getenv(t.place.FromEnv[variable])
 	}
 	return ""
 }
 
-// resolve returns what the command line and the environment say.
+// resolve returns the target that the plan's stage, the command line and the environment configure.
 func (t *targetFlags) resolve() (Target, error) {
 	target := t.target
 	target.Registry = cmp.Or(t.place.Registry, target.Registry)
 	target.RegistryNamespace = cmp.Or(t.place.RegistryNamespace, target.RegistryNamespace)
 	for _, from := range t.place.FromEnv {
-		if os.Getenv(from) == "" {
+		if value.Getenv(from) == "" {
 			return Target{}, usagef("the plan's stage wants the variable %s, which is not set", from)
 		}
 	}
@@ -153,7 +155,18 @@ func (t *targetFlags) resolve() (Target, error) {
 	return target, nil
 }
 
-// admin opens the admin API at addresses; "" is where services register.
+// registryAdmin returns the target that the flags configure and its admin API, see [Target.admin].
+func (a *app) registryAdmin(addresses string) (Target, *guard.Admin, error) {
+	target, err := a.target.resolve()
+	if err != nil {
+		return Target{}, nil, err
+	}
+	api, err := target.admin(addresses)
+	return target, api, err
+}
+
+// admin returns a client for the admin API at the addresses; "" means the Nacos where services
+// register.
 func (t Target) admin(addresses string) (*guard.Admin, error) {
 	c := t.registry()
 	client := &http.Client{Timeout: adminLimit}
@@ -166,15 +179,17 @@ func (t Target) admin(addresses string) (*guard.Admin, error) {
 		}
 		client.Transport = &http.Transport{TLSClientConfig: config, Proxy: http.ProxyFromEnvironment}
 	}
-	var urls []string
-	for address := range strings.SplitSeq(cmp.Or(addresses, c.Address), ",") {
-		if address = strings.TrimSpace(address); !strings.Contains(address, "://") {
-			address = scheme + "://" + address
-			if c.ContextPath != "" && !strings.HasSuffix(address, "//") {
-				address += "/" + strings.Trim(c.ContextPath, "/")
-			}
+	servers, err := address.List(cmp.Or(addresses, c.Address))
+	if err != nil {
+		return nil, usagef("address of the admin API: %w", err)
+	}
+	urls := make([]string, len(servers))
+	for i, server := range servers {
+		path := server.Path
+		if server.Scheme == "" {
+			path = strings.TrimSuffix("/"+strings.Trim(c.ContextPath, "/"), "/")
 		}
-		urls = append(urls, address)
+		urls[i] = cmp.Or(server.Scheme, scheme) + "://" + server.HostPort(defaultAdminPort) + path
 	}
 	api, err := guard.NewAdmin(guard.AdminConfig{
 		Addresses: urls, Namespace: c.Namespace, Username: c.Username, Password: c.Password, Client: client,
@@ -185,5 +200,8 @@ func (t Target) admin(addresses string) (*guard.Admin, error) {
 	return api, nil
 }
 
-// adminLimit bounds one request to the admin API.
+// defaultAdminPort is the port of Nacos' HTTP interface.
+const defaultAdminPort = 8848
+
+// adminLimit is the timeout of one request to the admin API.
 const adminLimit = 5 * time.Second

@@ -11,12 +11,13 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/tlstest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// targetOf runs a command line and returns the target that it would talk to.
+// targetOf runs a command line and returns the target that it would connect to.
 func targetOf(t *testing.T, line string) (target Target, code int, stderr string) {
 	t.Helper()
 	var out, errs strings.Builder
@@ -62,7 +63,7 @@ func TestTarget(t *testing.T) {
 				t.Setenv(name, value)
 			}
 			got, _, errs := targetOf(t, tt.line)
-			type plain nacos.Config // prints with all fields
+			type plain nacos.Config // prints all fields
 			if got.Nacos != tt.want {
 				t.Errorf("got  %+v\nwant %+v\n%s", plain(got.Nacos), plain(tt.want), errs)
 			}
@@ -88,7 +89,7 @@ func TestTargetOfRegistry(t *testing.T) {
 func TestTargetErrorsNameTheirSource(t *testing.T) {
 	for line, want := range map[string]string{
 		"--tls-ca /nowhere":           "TLS.CaFile (from --tls-ca)",
-		"--nacos http://a":            "Address (from --nacos)",
+		"--nacos a:x":                 "Address (from --nacos)",
 		"":                            "Scheme (from " + nacos.EnvScheme + ")",
 		"--tls=maybe":                 `invalid argument "maybe" for "--tls" flag`,
 		"--tls-ca /nowhere --tls-key": "flag needs an argument",
@@ -115,8 +116,10 @@ func runLine(t *testing.T, line string) (int, string) {
 	return code, out.String()
 }
 
-// The rules and the registry over TLS, as flags and variables say it.
-func TestOverTLS(t *testing.T) {
+// TestOverTLS connects to the rules and the registry over TLS, configured by flags and variables.
+func TestOverTLS(t *testing.T) { apart(t, testOverTLS) }
+
+func testOverTLS(t *testing.T) {
 	srv, files, other := devstack.RunT(t), tlstest.New(t), tlstest.New(t)
 	host, port, err := net.SplitHostPort(srv.Addr())
 	if err != nil {
@@ -129,7 +132,7 @@ func TestOverTLS(t *testing.T) {
 	front := "127.0.0.1:" + strconv.Itoa(tlstest.FrontNacos(t, files.Server(t, true), host, n))
 	register(t, srv.Addr(), "order", map[string]string{"bg.service": "order", "bg.color": "green"})
 	process(t, srv.Addr(), "gateway", sdk.Neutral)
-	within(t, "the gateway reports", func() bool { return len(srv.Instances(sdk.Group, "agent.gateway")) > 0 })
+	eventually.True(t, "the gateway reports", func() bool { return len(srv.Instances(sdk.Group, "agent.gateway")) > 0 })
 	mutual := " --nacos " + front + " --tls-cert " + files.ClientCert + " --tls-key " + files.ClientKey
 	t.Setenv(nacos.EnvTLSCA, files.CA)
 	if code, out := runLine(t, "channel create checkout --services order"+mutual); code != exitOK {
@@ -140,20 +143,5 @@ func TestOverTLS(t *testing.T) {
 	}
 	if code, out := runLine(t, "channel list --tls-ca "+other.CA+mutual); code != exitError || !strings.Contains(out, "certificate signed by unknown authority") || !strings.Contains(out, front) {
 		t.Errorf("another CA: exit %d: %s, want the reason and the address", code, out)
-	}
-}
-
-// within polls until the condition holds.
-func within(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	deadline := time.After(time.Minute)
-	for !condition() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatal("not within a minute: " + what)
-		}
 	}
 }

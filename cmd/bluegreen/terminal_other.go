@@ -4,5 +4,5 @@ package main
 
 import "os"
 
-// terminalSize does not know it here.
+// terminalSize returns 0, because the size is not available on this system.
 func terminalSize(*os.File) (columns, rows int) { return 0, 0 }

@@ -8,7 +8,7 @@ import (
 	"unsafe"
 )
 
-// terminalSize asks a terminal; 0 if it does not say.
+// terminalSize returns the size of a terminal; 0 if it is unknown.
 func terminalSize(f *os.File) (columns, rows int) {
 	var size struct{ rows, columns, width, height uint16 }
 	_, _, errno := syscall.Syscall(syscall.SYS_IOCTL, f.Fd(), syscall.TIOCGWINSZ, uintptr(unsafe.Pointer(&size))) //nolint:gosec // the kernel fills a struct of this layout; the standard library has no call for it

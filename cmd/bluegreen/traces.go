@@ -7,52 +7,53 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/text"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing/crossings"
 )
 
-// traceCheck is what check-traces is asked, and what it has found.
+// traceCheck contains the flags and the result of check-traces.
 type traceCheck struct {
 	allow  []string
 	window int
 	list   int
 
 	crossings.Summary
-	// Crossings are those that are listed: what is not allowed comes first.
+	// Crossings lists the cross-colour calls to print. Those that are not allowed come first.
 	Crossings []crossings.Crossing `json:"crossings"`
 }
 
-// allowNothing is the word for an empty list of --allow.
+// allowNothing is the value of --allow for an empty list.
 const allowNothing = "none"
 
 func (a *app) checkTracesCommand() *cobra.Command {
 	var t traceCheck
 	cmd := &cobra.Command{
-		Use: "check-traces FILE…", Short: "Find requests in recorded traces that left their colour",
-		Long: `Check-traces follows each request through the spans of all services and finds where
-it went on with another colour than it had: the way from the root, and why. It exits 7
-if there is a crossing whose reason is not allowed. No Nacos is needed.
+		Use: "check-traces FILE…", Short: "Find cross-colour calls in recorded traces",
+		Long: `Check-traces follows each request through the spans of all services. It finds calls that
+changed the colour of their request, and prints their path from the root and the reason. It
+exits 7 if a reason is not allowed. It does not need Nacos.
 
-The files hold OTLP as JSON, one object a line or one in all, as the file exporter of
-the OpenTelemetry Collector writes them, plain or by gzip; - is the standard input.
-Neither order nor missing spans matter. Traces without decisions are not judged, and it
-is an error if there are no others.
+The files have traces in OTLP JSON, as written by the file exporter of the OpenTelemetry
+Collector, plain or compressed, or as returned by Jaeger and Tempo; - is standard input.
+The order of the spans does not matter, and spans may be missing. Traces without decisions
+are ignored; if there are no others, that is an error.
 
 Reasons that are allowed unless --allow says otherwise:
-  corrected    the colour had no live instance; so after an abort and a forced step
-  empty        no colour had one
-  late         the root did not know the channel as active
-  plain        a service without the SDK was on the way
-  message      a message is handled by the colour that serves then
+  corrected    the colour had no live instance; also after an abort or a forced step
+  empty        no colour had a live instance
+  late         the root did not know that the channel was active
+  plain        a service without the SDK was on the path
+  message      a message is handled by the colour that serves at that time
   gap          spans between the two are missing
 
-Reasons that are not:
-  load-balancer  it took an instance that the router had ruled out
+Other reasons:
+  load-balancer  the load balancer chose an instance that the router had excluded
   unexplained    none of these`,
 		Args: func(cmd *cobra.Command, got []string) error {
 			if len(got) == 0 {
@@ -61,14 +62,14 @@ Reasons that are not:
 			return nil
 		},
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-			return []string{"json", "jsonl", "gz"}, cobra.ShellCompDirectiveFilterFileExt
+			return []string{"json", "jsonl", "gz", "zst"}, cobra.ShellCompDirectiveFilterFileExt
 		},
 		RunE: func(cmd *cobra.Command, files []string) error { return a.checkTraces(cmd.Context(), &t, files) },
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&t.allow, "allow", words(crossings.Allowed()), "reasons that are allowed; "+allowNothing+": no crossing is")
-	f.IntVar(&t.window, "window", crossings.DefaultWindow, "how many spans are kept at most while more of their traces may come")
-	f.IntVar(&t.list, "list", 20, "how many crossings are listed with their way")
+	f.StringSliceVar(&t.allow, "allow", words(crossings.Allowed()), "allowed reasons; "+allowNothing+": no crossing is allowed")
+	f.IntVar(&t.window, "window", crossings.DefaultWindow, "most spans in memory while more spans of their traces may follow")
+	f.IntVar(&t.list, "list", 20, "number of crossings to print with their path")
 	return cmd
 }
 
@@ -80,16 +81,20 @@ func words(reasons []sdk.Reason) []string {
 	return all
 }
 
-// allowed reads --allow.
+// allowed parses --allow.
 func (t *traceCheck) allowed() ([]sdk.Reason, error) {
 	if slices.Equal(t.allow, []string{allowNothing}) {
 		return nil, nil
 	}
 	known := append(words(crossings.Allowed()), string(crossings.LoadBalancer), string(crossings.Unexplained))
 	var reasons []sdk.Reason
-	for _, word := range t.allow {
-		if !slices.Contains(known, word) {
-			return nil, usagef("--allow %q: want %s, or %s", word, strings.Join(known, ", "), allowNothing)
+	for _, typed := range t.allow {
+		word, err := value.Word(typed, "a reason", append(known, allowNothing)...)
+		if err != nil {
+			return nil, usagef("--allow: %w", err)
+		}
+		if word == allowNothing {
+			return nil, usagef("--allow: %s stands alone", allowNothing)
 		}
 		reasons = append(reasons, sdk.Reason(word))
 	}
@@ -133,8 +138,8 @@ func (a *app) checkTraces(ctx context.Context, t *traceCheck, files []string) er
 	return err
 }
 
-// readTraces reads a file. One that ends in the middle is read up to there: its
-// writer may still be at it, or was killed.
+// readTraces reads a file. If the file ends in the middle of a record, it uses the complete records
+// before that. The writer may still be running, or was killed.
 func (a *app) readTraces(ctx context.Context, name string, c *crossings.Checker) error {
 	var in io.Reader = os.Stdin
 	if name != "-" {
@@ -142,12 +147,12 @@ func (a *app) readTraces(ctx context.Context, name string, c *crossings.Checker)
 		if err != nil {
 			return err
 		}
-		defer func() { _ = file.Close() }() // it was only read
+		defer func() { _ = file.Close() }() // errors of a file that was only read do not matter
 		in = file
 	}
-	err := crossings.Read(interruptible{ctx, in}, func(s crossings.Span) { c.Add(s, time.Time{}) })
+	err := crossings.Read(text.Reader(interruptible{ctx, in}), func(s crossings.Span) { c.Add(s, time.Time{}) })
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		fmt.Fprintf(a.streams.Err, "%s ends in the middle; what comes before was read\n", name)
+		fmt.Fprintf(a.streams.Err, "%s is incomplete; the part before its end was read\n", name)
 		return nil
 	}
 	if err != nil {
@@ -156,7 +161,7 @@ func (a *app) readTraces(ctx context.Context, name string, c *crossings.Checker)
 	return nil
 }
 
-// interruptible is a reader that ends with a context.
+// interruptible is a reader that returns an error after its context has ended.
 type interruptible struct {
 	ctx context.Context
 	io.Reader

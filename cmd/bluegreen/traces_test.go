@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 )
 
-// spanLine is a span as a Collector writes it.
+// spanLine returns a span in the format of an OpenTelemetry Collector.
 func spanLine(service, id, parent, trail, more string) string {
 	return fmt.Sprintf(`{"resourceSpans":[{"resource":{"attributes":[{"key":"service.name","value":{"stringValue":%q}}]},"scopeSpans":[{"spans":[`+
 		`{"traceId":"5b8efff798038103d269b633813fc60c","spanId":"%016s","parentSpanId":%q,"name":"get",`+
@@ -36,9 +36,9 @@ func TestCheckTraces(t *testing.T) {
 		{"corrected is not allowed", spanLine("gateway", "1", "", blue, corrected) + child, "--allow late,gap", exitLint, "not allowed"},
 		{"unexplained", spanLine("gateway", "1", "", blue, "") + child, "", exitLint, "5b8efff798038103d269b633813fc60c checkout: blue → green, unexplained: gateway/blue get → order/green get"},
 		{"as JSON", spanLine("gateway", "1", "", blue, "") + child, "-o json", exitLint, `"reason": "unexplained"`},
-		{"cut", spanLine("gateway", "1", "", blue, "") + child[:200], "", exitOK, "ends in the middle"},
+		{"cut", spanLine("gateway", "1", "", blue, "") + child[:200], "", exitOK, "is incomplete"},
 		{"nothing to check", spanLine("gateway", "1", "", "", ""), "", exitError, "none has a decision"},
-		{"no such reason", child, "--allow lat", exitUsage, `--allow "lat"`},
+		{"no such reason", child, "--allow lat", exitUsage, `--allow: "lat" is not a reason`},
 		{"no file", "", "", exitUsage, "FILE is missing"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -58,7 +58,7 @@ func TestCheckTraces(t *testing.T) {
 	}
 }
 
-// The command serves while it runs, takes traces, and ends when it is interrupted.
+// The command serves metrics and accepts traces until it is interrupted.
 func TestMetricsCommand(t *testing.T) {
 	out, in := io.Pipe()
 	done := make(chan int)

@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// waitFor is what wait waits for.
+// waitFor contains the flags of wait.
 type waitFor struct {
 	channel, color string
 	drained, watch bool
@@ -23,16 +23,15 @@ type waitFor struct {
 func (a *app) waitCommand() *cobra.Command {
 	var w waitFor
 	cmd := &cobra.Command{
-		Use: "wait CHANNEL [COLOUR --drained]", Short: "Wait until every process follows, or a colour is drained",
-		Long: `Wait exits 0 once every process follows the channel's rules. With --drained it
-exits 0 once the colour is certified as drained, and prints the certificate with what
-each process has said; it is then safe to restart the colour. Else it exits 3 or 6 and
-names what still runs where. It says each second what it waits for.
+		Use: "wait CHANNEL [COLOUR --drained]", Short: "Wait until all processes have converged, or a colour is drained",
+		Long: `Wait exits 0 when all processes follow the rules of the channel. With --drained it exits 0
+when the colour is certified as drained, and prints the certificate with the report of each
+process; you can then restart the colour. Otherwise it exits 3 or 6 and names the processes
+that still work. It prints each second what it waits for.
 
-It waits for whoever drains the colour, and for the certificate that this one makes.
-A colour that was drained by hand, and whose certificate is missing or was revoked, it
-measures itself. With --watch it goes on looking and exits 6 as soon as something
-starts on the colour.
+It waits for the operation that drains the colour, and for its certificate. If the colour
+was drained by hand and has no valid certificate, the command measures the colour itself.
+With --watch it keeps checking, and exits 6 as soon as the colour starts any work.
 
 Channel and colour may be flags, too: wait --drained --channel checkout --color blue`,
 		Args: upTo(2),
@@ -53,12 +52,12 @@ Channel and colour may be flags, too: wait --drained --channel checkout --color 
 	f := cmd.Flags()
 	f.StringVar(&w.channel, "channel", "", "the channel")
 	f.StringVar(&w.color, "color", "", "the colour: blue or green")
-	f.BoolVar(&w.drained, "drained", false, "wait for the colour's certificate")
-	f.BoolVar(&w.watch, "watch", false, "keep looking until it is revoked")
+	f.BoolVar(&w.drained, "drained", false, "wait until the colour is certified as drained")
+	f.BoolVar(&w.watch, "watch", false, "keep checking until the certificate is revoked")
 	return a.waits.add(cmd)
 }
 
-// parse takes up what was given as arguments.
+// parse combines the arguments with the flags.
 func (w *waitFor) parse(args []string) (sdk.Color, error) {
 	for i, flag := range []*string{&w.channel, &w.color} {
 		if i >= len(args) {
@@ -103,7 +102,7 @@ func (a *app) waitDrained(ctx context.Context, channel string, color sdk.Color, 
 
 func (a *app) agentCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "agent", Short: "Say what became of processes that are missed", Args: args(),
+		Use: "agent", Short: "Show missing processes, and declare them dead", Args: args(),
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(a.agentListCommand(), a.agentDeadCommand())
@@ -112,7 +111,7 @@ func (a *app) agentCommand() *cobra.Command {
 
 func (a *app) agentListCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "list CHANNEL", Short: "List who was seen in the channel's release, and who is missed",
+		Use: "list CHANNEL", Short: "List the processes of a release, with the missing ones",
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
@@ -130,10 +129,10 @@ func (a *app) agentListCommand() *cobra.Command {
 	}
 }
 
-// Agents is what agent list prints.
+// Agents is the output of agent list in JSON and YAML.
 type Agents struct {
-	Roster  *store.Roster `json:"roster"`  // null: no release
-	Missing []store.Hold  `json:"missing"` // unknown, until somebody says that they are dead
+	Roster  *store.Roster `json:"roster"`  // null: the channel has no release
+	Missing []store.Hold  `json:"missing"` // unknown state, until an operator declares them dead
 }
 
 func (a *app) showRoster(channel string, roster *store.Roster, missing []sdk.Identity) error {
@@ -173,10 +172,10 @@ func (a *app) showRoster(channel string, roster *store.Roster, missing []sdk.Ide
 func (a *app) agentDeadCommand() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "dead CHANNEL BOOT…", Short: "Declare processes dead that are missed, by their boot ids",
-		Long: `A process that has vanished without a goodbye may be dead, or be cut off and still
-call others, or be called: it is unknown, and holds the release. Dead says that
-somebody has made sure. Who and why is kept in the certificate.`,
+		Use: "dead CHANNEL BOOT…", Short: "Declare missing processes dead, by their boot ids",
+		Long: `A process that vanished without a goodbye may be dead. It may also be cut off and still
+call others or be called. Its state is unknown and blocks the release. Dead declares that
+you have checked it. The certificate keeps your name and the reason.`,
 		Args: func(cmd *cobra.Command, got []string) error {
 			if len(got) < 2 {
 				return args("CHANNEL", "BOOT")(cmd, got)
@@ -192,6 +191,6 @@ somebody has made sure. Who and why is kept in the certificate.`,
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "how it is known; required")
+	cmd.Flags().StringVar(&reason, "reason", "", "how you know it; required")
 	return cmd
 }

@@ -27,7 +27,7 @@ func TestWaitUsage(t *testing.T) {
 	})
 }
 
-// The line of the issue, for pipelines: the evidence as JSON, or what still runs.
+// wait prints JSON for pipelines: the certificate, or the processes that still have work.
 func TestWaitForPipelines(t *testing.T) {
 	const line = "wait --drained --channel checkout --color blue --timeout 30s -o json"
 	atDesk(t, func(t *testing.T, d *desk) {
@@ -61,8 +61,8 @@ func TestWaitForPipelines(t *testing.T) {
 	})
 }
 
-// A process that vanishes between two commands holds the next one, until a person
-// says that it is dead.
+// If a process vanishes between two commands, it blocks the next one until an operator declares it
+// dead.
 func TestAgentDead(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		<-time.After(time.Minute)
@@ -92,7 +92,8 @@ func TestAgentDead(t *testing.T) {
 	})
 }
 
-// What the command of --replicas-hook knows of living hosts says who is dead.
+// If the output of --replicas-hook does not list the host of a missing process, the process counts
+// as dead.
 func TestHookSaysWhoLives(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		<-time.After(time.Minute)

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// If the process that runs a release has ended, each command reports the problem. Commands that
+// need that process return an error. Only abort works without it.
+func TestNobodyRuns(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		<-time.After(time.Minute)
+		d.must("channel create checkout --services order,payment")
+		file := planFile(t, strings.Replace(briefPlan, "deploy:", "drain: {steps: [50], hold: 1h}\ndeploy:", 1))
+		ctx, kill := context.WithCancel(t.Context())
+		applied := make(chan int, 1)
+		go func() {
+			var out strings.Builder
+			applied <- Run(ctx, Streams{Out: &out, Err: &out, Connect: d.connect}, []string{"apply", file})
+		}()
+		d.until("r1 is holding")
+		d.must("lint")
+		d.fails("status checkout", exitGoesOn)
+		kill()
+		<-applied
+
+		const problem = "no process runs release r1; to go on with it: bluegreen run checkout"
+		d.fails("status checkout", exitPerson, "problem: "+problem)
+		d.fails("status checkout -o json", exitPerson, `"unattended": "`+problem)
+		d.fails("get checkout", exitOK, "problem: "+problem)
+		d.fails("lint", exitLint, "problem: channel checkout: "+problem)
+		d.fails("pause checkout", exitPerson, "r1 is paused", problem)
+		d.fails("resume checkout", exitPerson, "r1 is holding", problem)
+
+		began := time.Now()
+		d.must("abort checkout --note payments-fail")
+		t.Logf("aborted in %s", time.Since(began))
+		doc, err := store.New(d.memory).Document(t.Context(), "checkout")
+		if err != nil || doc.Share.Blue != 0 || doc.Stage.Blue != sdk.Out {
+			t.Errorf("after the abort: %+v %+v, %v", doc.Share, doc.Stage, err)
+		}
+		d.fails("status checkout", exitPerson, "r1 is aborted", "because payments-fail")
+		d.fails("retry checkout", exitPerson, problem)
+	})
+}

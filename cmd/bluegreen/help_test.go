@@ -1,0 +1,34 @@
+package main
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+)
+
+// The help begins with the most important commands, and each command is in a group.
+func TestHelp(t *testing.T) {
+	var out bytes.Buffer
+	if code := Run(t.Context(), Streams{Out: &out, Err: &out}, []string{"--help"}); code != exitOK {
+		t.Fatalf("exit %d: %s", code, &out)
+	}
+	at := 0
+	for _, want := range []string{
+		"\n  bluegreen channel create ", "\n  bluegreen plan ", "\n  bluegreen apply ", "\n  bluegreen get ", "\n  bluegreen abort ",
+		"\nRelease by plan:\n", "\n  plan ", "\nRelease by hand:\n", "\n  close ", "\nObserve:\n", "\n  explain ", "\nTraffic rules:\n", "\n  gray ",
+		"\nMessages and jobs:\n", "\n  mq ", "\nSet up:\n", "\n  version ", "\nFlags:\n", "\nEnvironment", "\nExit codes:\n",
+	} {
+		next := strings.Index(out.String()[at:], want)
+		if next < 0 {
+			t.Fatalf("%q is missing, or at another place, in\n%s", want, &out)
+		}
+		at += next
+	}
+	if strings.Contains(out.String(), "Additional Commands") {
+		t.Errorf("a command is in no group:\n%s", &out)
+	}
+	out.Reset()
+	if code := Run(t.Context(), Streams{Out: &out, Err: &out}, []string{"close", "--help"}); code != exitOK || strings.Contains(out.String(), "Exit codes") {
+		t.Errorf("exit %d: the help of a command has that of all:\n%s", code, &out)
+	}
+}

@@ -1,0 +1,203 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/text/encoding/simplifiedchinese"
+	"golang.org/x/text/encoding/unicode"
+
+	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// typed runs a command line with arguments that may contain blanks.
+func (d *desk) typed(args ...string) (code int, stdout, stderr string) {
+	var out, errs bytes.Buffer
+	code = Run(d.t.Context(), Streams{Out: &out, Err: &errs, Connect: d.connect}, append(args, "--by", "ann@desk"))
+	return code, out.String(), errs.String()
+}
+
+// TestListsInFlags checks that flags accept lists with all common separators. For an unknown name,
+// the error suggests the most similar one.
+func TestListsInFlags(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		<-time.After(time.Minute)
+		for i, services := range []string{"order,payment", "order, payment", "order\npayment\n", "order，payment，", "order payment"} {
+			name := fmt.Sprintf("shop%d", i)
+			if code, out, errs := d.typed("channel", "create", name, "--services", services); code != exitOK {
+				t.Errorf("%q: exit %d: %s%s", services, code, out, errs)
+			}
+			var ch sdk.Channel
+			if err := json.Unmarshal([]byte(d.must("channel get -o json "+name)), &ch); err != nil || strings.Join(ch.Services, " ") != "order payment" {
+				t.Errorf("%q: got services %q, %v", services, ch.Services, err)
+			}
+		}
+		for replicas, want := range map[string]string{
+			"order=0, payment=3":        "payment/blue short 1 of 3",
+			"order=0\npayment=3":        "payment/blue short 1 of 3",
+			"order=0;payment/Blue=3":    "payment/blue short 1 of 3",
+			"order=0,paymnet=3":         `--replicas: "paymnet" is no service of channel shop0: want order or payment; did you mean payment?`,
+			"order=0,payment/bleu=3":    `"bleu" is not a colour: want blue or green; did you mean blue?`,
+			"order=0,payment/blue=many": "want service=number or service/colour=number",
+		} {
+			if code, out, errs := d.typed("wait", "shop0", "--replicas", replicas, "--timeout", "1 s"); code == exitOK || !strings.Contains(out+errs, want) {
+				t.Errorf("%q: exit %d, want %q in\n%s%s", replicas, code, want, out, errs)
+			}
+		}
+		d.fails("mq status shop0 --service paymnet", exitUsage, `--service: "paymnet" is no service of channel shop0`, "did you mean payment?")
+		d.must("activate shop0 --replicas order=0,payment=0 --timeout 1min")
+		if code, _, errs := d.typed("share", "shop0", "blue=1,", "green=99"); code != exitOK {
+			t.Errorf("share: exit %d: %s", code, errs)
+		}
+		d.fails("share shop0 blue=0.5 green=99.5", exitUsage, `"0.5" is not a whole number`, "shares are relative")
+		d.fails("wait shop0 --timeout 5x", exitUsage, `"5x" has an unknown unit "x"`)
+		if code, _, errs := d.typed("lane", "set", "f1", "order,", "payment", "--for", "city=New York，上海, Rome"); code != exitOK {
+			t.Errorf("lane set: exit %d: %s", code, errs)
+		}
+		if got := d.must("lane list"); !strings.Contains(got, "f1: order, payment") || !strings.Contains(got, "city in New York, 上海, Rome") {
+			t.Errorf("lane list: %s", got)
+		}
+	})
+}
+
+// TestListPut checks that list put reads the IDs from common file formats. It replaces a list by an
+// empty one only with --allow-empty.
+func TestListPut(t *testing.T) {
+	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String("用户编号\t姓名\r\n10086\t张三\r\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	good := map[string]string{
+		"lines": "10086\n", "marked": "\ufeff10086\r\n", "table": "user_id,name\n10086,Ann\n", "wide": wide,
+	}
+	for name, text := range good {
+		good[name] = file(t, name, text)
+	}
+	empty, rounded, tables := file(t, "empty", ""), file(t, "rounded", "6.22202E+18\n"), file(t, "orders", "user_id,order_id\n10086,7\n")
+	atDesk(t, func(t *testing.T, d *desk) {
+		for name, path := range good {
+			d.fails("list put friends "+path+" --owner sales", exitOK, "1 ids: 10086")
+			if got := d.must("list get friends --has 10086"); got != "true\n" {
+				t.Errorf("%s: 10086 is not in the list", name)
+			}
+		}
+		d.fails("list put friends "+empty+" --owner sales", exitUsage, "has no ids, and list friends has 1: --allow-empty")
+		d.fails("list put friends "+rounded+" --owner sales", exitUsage, `line 1: "6.22202E+18" is an id that a spreadsheet has rounded`)
+		d.fails("list put friends "+tables+" --owner sales", exitUsage, "the columns user_id, order_id", "--column user_id")
+		d.must("list put friends " + tables + " --owner sales --column order_id")
+		if got := d.must("list get friends --has 7"); got != "true\n" {
+			t.Error("--column: 7 is not in the list")
+		}
+		d.must("list put friends " + empty + " --owner sales --allow-empty")
+		if got := d.must("list get friends"); !strings.Contains(got, ": 0 ids") {
+			t.Errorf("--allow-empty: %s", got)
+		}
+	})
+}
+
+// TestLintKnowsFiles checks that lint detects each kind of file by its content.
+func TestLintKnowsFiles(t *testing.T) {
+	token, _, err := web.NewToken("ann", web.Viewer)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(manualPlan)
+	if err != nil {
+		t.Fatal(err)
+	}
+	gbk, err := simplifiedchinese.GBK.NewEncoder().String("# 先发布蓝\n" + manualPlan)
+	if err != nil {
+		t.Fatal(err)
+	}
+	atDesk(t, func(t *testing.T, d *desk) {
+		for _, tt := range []struct {
+			text string
+			exit int
+			want []string
+		}{
+			{manualPlan, exitOK, []string{": a release's plan\n", "notice: "}},
+			{wide, exitOK, []string{": a release's plan\n"}},
+			{`{"apiVersion": "bluegreen/v1", "channel": "c", "release": "r1", "first": "bleu", "deploy": {"manual": true}}`, exitLint, []string{": a release's plan\n", "did you mean blue?"}},
+			{gbk, exitLint, []string{`line 1 is not UTF-8 but seems to be GBK ("# 先发布蓝"): save the file as UTF-8`}},
+			{"entry:\n  - {name: vip, color: blue, when: [{attribute: city, in: [杭州，上海]}]}\n", exitOK, []string{": gray rules\n", `notice: `, `line 2: "杭州，上海" is one value: the comma is full-width; for 2 values write 杭州, 上海`}},
+			{"when: [{attribute: user, in: [ann]}]\n", exitOK, []string{": conditions of a lane\n", "nothing found"}},
+			{"apiVersion: bluegreen/v1\nchannel: shop\nrevision: 7\nstate: idle\nservices: [cart]\nshare: {blue: 1, green:99}\n", exitLint, []string{": a channel's document\n", "a blank is missing after the colon: write green: 99"}},
+			{token.String() + "\n", exitOK, []string{": tokens of the panel\n"}},
+			{"user_id,name\n10086,Ann\n", exitOK, []string{": a list of ids\n"}},
+			{`{"resourceSpans": []}` + "\n", exitOK, []string{": recorded traces\n"}},
+			{`{"seed": 1}` + "\n" + `{"sed": 2}` + "\n", exitLint, []string{": recorded requests\n", "line 2: "}},
+			{"colour: blue\n", exitLint, []string{"none of the files that bluegreen reads"}},
+			{"hold:5m\nfirst: blue\n", exitLint, []string{"line 1: a blank is missing after the colon: write hold: 5m"}},
+		} {
+			name := filepath.Join(t.TempDir(), "file")
+			if err := os.WriteFile(name, []byte(tt.text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			d.fails("lint "+name, tt.exit, tt.want...)
+		}
+	})
+}
+
+// TestTokensOfPowerShell checks a UTF-16 file, which Windows PowerShell writes with >>.
+func TestTokensOfPowerShell(t *testing.T) {
+	token, _, err := web.NewToken("ann", web.Operator)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(token.String() + "\r\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := panelFlags{tokens: file(t, "tokens", wide)}
+	if got, err := f.readTokens(); err != nil || len(got) != 1 || got[0] != token {
+		t.Errorf("got %v, %v, want %v", got, err, token)
+	}
+}
+
+// TestNameServers checks that NAMESRV_ADDR may contain semicolons, as RocketMQ defines it.
+func TestNameServers(t *testing.T) {
+	for names, want := range map[string]string{
+		"10.0.0.1:9876;10.0.0.2:9876": "10.0.0.1:9876 10.0.0.2:9876", "a, b:1\n": "a:9876 b:1", "http://a:1/": "a:1",
+	} {
+		f := brokerFlags{names: names}
+		if got, err := f.servers(); err != nil || strings.Join(got, " ") != want {
+			t.Errorf("%q: got %q, %v, want %s", names, got, err, want)
+		}
+	}
+	for _, names := range []string{"", "a:x"} {
+		if got, err := (&brokerFlags{names: names}).servers(); err == nil {
+			t.Errorf("%q: got %q, want an error", names, got)
+		}
+	}
+}
+
+// TestHandEditedShare checks that lint finds a share with a typing error from the Nacos console,
+// and that repair publishes the last valid rules again.
+func TestHandEditedShare(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		d.must("channel create shop --services order,payment")
+		good := d.must("channel get shop")
+		for typed, want := range map[string]string{
+			"{blue: 1, green:1}":     "line 7: share.green:1: invalid document: a blank is missing after the colon: write green: 1",
+			"{blue: 0.5, green: 99}": `line 7: share.blue: invalid document: "0.5" is not a whole number`,
+		} {
+			edited := strings.Replace(good, "{blue: 1, green: 1}", typed, 1)
+			if edited == good {
+				t.Fatalf("no share in\n%s", good)
+			}
+			d.memory.Put("bluegreen.channel.shop", edited)
+			d.fails("lint", exitLint, want, "bluegreen repair shop")
+			d.must("repair shop")
+			if got := d.must("channel get shop"); !strings.Contains(got, "share: {blue: 1, green: 1}") {
+				t.Errorf("repaired: %s", got)
+			}
+		}
+	})
+}

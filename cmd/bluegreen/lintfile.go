@@ -1,0 +1,202 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"time"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/control/foresight"
+	"github.com/bluegreen-go/bluegreen/control/lines"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/input/fields"
+	"github.com/bluegreen-go/bluegreen/internal/input/ids"
+	"github.com/bluegreen-go/bluegreen/internal/input/text"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/line"
+	"github.com/bluegreen-go/bluegreen/tracing/crossings"
+)
+
+// fileKind is a kind of file that the commands can read.
+type fileKind struct {
+	name string
+	form reflect.Type // the type with the file's fields; nil: not a YAML mapping
+	lint func(name, content string) ([]store.Finding, error)
+}
+
+// yamlKinds lists the kinds of YAML files. If two fit a file equally well, the first one is used.
+var yamlKinds = []fileKind{
+	{"a release's plan", reflect.TypeFor[plan.Plan](), lintPlan},
+	{"gray rules", reflect.TypeFor[store.Gray](), lintGray},
+	{"conditions of a lane", reflect.TypeFor[struct {
+		When []sdk.Condition `yaml:"when"`
+	}](), parsed(func(t string) error { _, err := store.ParseConditions(t); return err })},
+	{"a channel's document", reflect.TypeFor[sdk.Channel](), func(_, t string) ([]store.Finding, error) { return store.LintDocument(t), nil }},
+	{"the index of channels", reflect.TypeFor[sdk.Index](), parsed(func(t string) error { _, err := sdk.ParseIndexStrict(t); return err })},
+	{"a line's document", reflect.TypeFor[line.Line](), parsed(func(t string) error { _, err := line.Parse(t); return err })},
+}
+
+// The kinds of other files.
+var (
+	tokenFile   = fileKind{name: "tokens of the panel", lint: parsed(func(t string) error { _, err := web.ParseTokens(t); return err })}
+	traceFile   = fileKind{name: "recorded traces", lint: parsed(func(t string) error { return crossings.Read(strings.NewReader(t), func(crossings.Span) {}) })}
+	trafficFile = fileKind{name: "recorded requests", lint: parsed(func(t string) error { _, err := foresight.ReadTraffic(strings.NewReader(t)); return err })}
+	idFile      = fileKind{name: "a list of ids", lint: parsed(func(t string) error { _, err := ids.Read([]byte(t), ""); return err })}
+)
+
+// errNoKind reports that the file is of an unknown kind.
+var errNoKind = errors.New("it is none of the files that bluegreen reads: a plan, gray rules, conditions, a document, ids, tokens, traces or requests")
+
+// kindOf detects the kind of a file by its content. If it cannot, the error contains the reason.
+func kindOf(content string) (*fileKind, error) {
+	trimmed := strings.TrimSpace(content)
+	if trimmed == "" {
+		return nil, sdk.ErrEmptyDocument
+	}
+	if trimmed[0] == '{' || trimmed[0] == '[' {
+		if kind := jsonKind(trimmed); kind != nil {
+			return kind, nil
+		}
+	}
+	for l := range strings.Lines(trimmed) {
+		if words := strings.Fields(l); len(words) == 3 && strings.HasPrefix(words[2], "sha256:") {
+			return &tokenFile, nil
+		}
+	}
+	top, problem := fields.Tree(content)
+	if problem != nil {
+		if _, err := ids.Read([]byte(content), ""); err == nil && !strings.Contains(content, ": ") {
+			return &idFile, nil
+		}
+		return nil, problem
+	}
+	if top.Kind == yaml.DocumentNode {
+		top = top.Content[0]
+	}
+	if top.Kind == yaml.ScalarNode {
+		return &idFile, nil
+	}
+	var best *fileKind
+	most := 0
+	for i := range yamlKinds {
+		if n := fields.Fit(top, yamlKinds[i].form); n > most {
+			best, most = &yamlKinds[i], n
+		}
+	}
+	if best == nil {
+		return nil, errNoKind
+	}
+	return best, nil
+}
+
+// jsonKind detects the kind of a JSON file by its first object. It returns nil if the fields must
+// decide, as in YAML.
+func jsonKind(content string) *fileKind {
+	var first map[string]json.RawMessage
+	dec := json.NewDecoder(strings.NewReader(content))
+	if content[0] == '[' {
+		_, _ = dec.Token() // the bracket
+	}
+	if dec.Decode(&first) != nil {
+		return nil
+	}
+	has := func(names ...string) bool {
+		for _, n := range names {
+			if _, ok := first[n]; ok {
+				return true
+			}
+		}
+		return false
+	}
+	switch {
+	case has("resourceSpans", "batches", "trace", "data", "resourceLogs", "resourceMetrics", "localEndpoint"):
+		return &traceFile
+	case has("seed", "calls", "user") && !has("apiVersion"):
+		return &trafficFile
+	}
+	return nil
+}
+
+// lintFile checks a file and returns its detected kind.
+func lintFile(name string) (kind string, found []store.Finding, err error) {
+	content, err := text.File(name)
+	_, strange := errors.AsType[*text.EncodingError](err)
+	_, binary := errors.AsType[*text.BinaryError](err)
+	if strange || binary {
+		return "", []store.Finding{{Severity: store.Problem, Where: name, Text: strings.TrimPrefix(err.Error(), name+": ")}}, nil
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	k, err := kindOf(content)
+	if err != nil {
+		return "", []store.Finding{{Severity: store.Problem, Where: name, Text: err.Error()}}, nil
+	}
+	for _, doubt := range fields.Doubts(content) {
+		found = append(found, store.Finding{Severity: store.Notice, Where: name, Text: doubt.Error()})
+	}
+	more, err := k.lint(name, content)
+	return k.name, append(found, more...), err
+}
+
+// parsed returns a check that turns each line of a parser's error into a finding.
+func parsed(parse func(string) error) func(name, content string) ([]store.Finding, error) {
+	return func(name, content string) (found []store.Finding, _ error) {
+		if err := parse(content); err != nil {
+			for l := range strings.Lines(err.Error()) {
+				found = append(found, store.Finding{Severity: store.Problem, Where: name, Text: strings.TrimSpace(l)})
+			}
+		}
+		return found, nil
+	}
+}
+
+// lintGray also accepts the gray rules of lines of version sets, which differ only in the result of
+// a rule.
+func lintGray(name, content string) ([]store.Finding, error) {
+	if _, err := lines.ParseGray(content); err == nil {
+		return nil, nil
+	}
+	return parsed(func(t string) error { _, err := store.ParseGray(t); return err })(name, content)
+}
+
+func lintPlan(name, content string) ([]store.Finding, error) {
+	p, err := plan.Parse(content)
+	if err != nil {
+		return parsed(func(string) error { return err })(name, content)
+	}
+	stages, err := stagesOf(content, p, "")
+	if err != nil {
+		return nil, err
+	}
+	var found []store.Finding
+	for _, s := range stages {
+		where := name
+		if s.Stage != "" {
+			where += ", stage " + s.Stage
+		}
+		f, err := foresight.Look(s.Plan, foresight.Estate{Jitter: sdk.DefaultJitter, Now: time.Now()})
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range f.Risks {
+			mend := r.Mend
+			r.Mend = ""
+			found = append(found, store.Finding{Severity: store.Notice, Where: where, Text: r.String(), Mend: mend})
+		}
+	}
+	return found, nil
+}
+
+// sayKind prints the detected kind of a file.
+func (a *app) sayKind(name, kind string) {
+	if kind != "" {
+		fmt.Fprintf(a.streams.Err, "%s: %s\n", name, kind)
+	}
+}

@@ -1,0 +1,129 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+)
+
+// stepLog writes the progress of a release. It writes one line for each step that is complete, and
+// one for each event that an operator must know about.
+type stepLog struct {
+	out     io.Writer
+	channel string
+	began   time.Time               // start of the present step
+	gates   map[string]gate.Verdict // the last verdict by step and gate; the initial value is [gate.Passes]
+}
+
+// logSteps makes a command that runs a release write one line for each step. With --verbose, the
+// command writes all events.
+func (a *app) logSteps(cmd *cobra.Command) {
+	all := false
+	cmd.Flags().BoolVarP(&all, "verbose", "v", false, "show each publish and each wait, not only the steps")
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !all {
+			a.steps = &stepLog{out: a.streams.Err}
+		}
+		return run(cmd, args)
+	}
+}
+
+// notable reports whether an operator must know about the event before the step ends.
+func notable(e store.Event) bool {
+	switch e := e.(type) {
+	case store.Warned, store.Revoked:
+		return true
+	case store.Passed:
+		return len(e.Forced) > 0
+	}
+	return false
+}
+
+// change writes the line for a change of the release.
+func (l *stepLog) change(c run.Change) {
+	if l.began.IsZero() {
+		l.began = c.At
+	}
+	text := ""
+	switch c.Input {
+	case run.Done, run.Elapsed:
+		if c.Status == run.Holding {
+			return // the step ends after its hold time
+		}
+		text = took(c.At.Sub(l.began))
+	default:
+		text = fmt.Sprintf("%s by %s", c.Input, c.By)
+	}
+	if c.Why != "" {
+		text += ": " + c.Why
+	}
+	if needsPerson(c.Status) {
+		text += fmt.Sprintf("; the release is %s: %s", c.Status, nextCommands(c.Status, l.channel))
+	}
+	l.began = c.At
+	fmt.Fprintf(l.out, "%s  %-26s %s\n", c.At.UTC().Format(time.TimeOnly), c.Step, text)
+}
+
+// nextCommands returns the commands with which an operator can continue a release.
+func nextCommands(s run.Status, channel string) string {
+	words := map[run.Status][]run.Input{
+		run.Waiting: {run.Continue}, run.Paused: {run.Resume}, run.Failed: {run.Retry, run.Abort}, run.Aborted: {run.Retry, run.GiveUp},
+	}[s]
+	commands := make([]string, len(words))
+	for i, in := range words {
+		commands[i] = fmt.Sprintf("bluegreen %s %s", in, channel)
+	}
+	return strings.Join(commands, " or ")
+}
+
+// took formats a duration. It uses tenths of a second below 10 s.
+func took(d time.Duration) string {
+	if d < 10*time.Second {
+		return d.Round(100 * time.Millisecond).String()
+	}
+	return d.Round(time.Second).String()
+}
+
+// logVerdict writes a line when a gate begins to fail, does not respond, or passes again.
+func (l *stepLog) logVerdict(s run.Said) {
+	if s.Answer.Verdict == gate.NoData {
+		return // normal until there are enough requests
+	}
+	key := s.Step + " " + s.Gate
+	if l.gates[key] == s.Answer.Verdict {
+		return
+	}
+	if l.gates == nil {
+		l.gates = map[string]gate.Verdict{}
+	}
+	l.gates[key] = s.Answer.Verdict
+	fmt.Fprintf(l.out, "%s  %-26s gate %s: %s: %s\n", time.Now().UTC().Format(time.TimeOnly), s.Step, s.Gate, s.Answer.Verdict, s.Answer.Text)
+}
+
+// writeTimes prints the duration of each step by cause.
+func writeTimes(out io.Writer, times []run.StepTime) {
+	cell := func(d time.Duration) string {
+		if d == 0 {
+			return "-"
+		}
+		return took(d)
+	}
+	row := func(t run.StepTime) []string {
+		return []string{t.Step, cell(t.Processes), cell(t.Deployment), cell(t.Hold), cell(t.People), took(t.Total())}
+	}
+	rows, sum := [][]string{{"WHERE THE TIME WENT", "PROCESSES", "DEPLOYMENT", "HOLDS", "PEOPLE", "ALL"}}, run.StepTime{Step: "all"}
+	for _, t := range times {
+		rows = append(rows, row(t))
+		sum.Processes, sum.Deployment, sum.Hold, sum.People = sum.Processes+t.Processes, sum.Deployment+t.Deployment, sum.Hold+t.Hold, sum.People+t.People
+	}
+	fmt.Fprintln(out)
+	table(out, append(rows, row(sum)))
+}

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// TestApplyIsQuiet checks that apply prints one line for each step and for each input of an
+// operator. On a terminal, it shows waits in place.
+func TestApplyIsQuiet(t *testing.T) {
+	for name, terminal := range map[string]func() (int, int){"file": nil, "terminal": func() (int, int) { return 60, 20 }} {
+		t.Run(name, func(t *testing.T) {
+			atDesk(t, func(t *testing.T, d *desk) {
+				<-time.After(time.Minute)
+				d.must("channel create checkout --services order,payment")
+				file := planFile(t, manualPlan)
+				var out, errs bytes.Buffer
+				done := make(chan int, 1)
+				go func() {
+					done <- Run(t.Context(), Streams{Out: &out, Err: &errs, Connect: d.connect, Terminal: terminal}, []string{"apply", file, "--by", "ann@desk"})
+				}()
+				for _, color := range sdk.Colors {
+					d.until("deploy to " + color.String() + " by hand")
+					d.until("r1 is waiting")
+					d.upgrade(color, "v2")
+					d.must("promote checkout --note ready")
+					if color == sdk.Blue {
+						<-time.After(10 * time.Minute)
+						d.must("promote checkout --note accepted")
+					}
+				}
+				if code := <-done; code != exitOK {
+					t.Fatalf("exit %d", code)
+				}
+				steps, words, idle := 0, 0, 0
+				for line := range strings.Lines(errs.String()) {
+					switch {
+					case strings.Contains(line, " by ann@desk"):
+						words++
+					case strings.HasPrefix(line, "… "):
+						idle++
+					default:
+						steps++
+					}
+				}
+				if steps != 17 || words != 4 {
+					t.Errorf("%d lines for 17 steps and %d for the begin and 3 words:\n%s", steps, words, &errs)
+				}
+				if !strings.Contains(errs.String(), "the release is waiting: bluegreen promote checkout\n") {
+					t.Errorf("nothing says how the release goes on:\n%s", &errs)
+				}
+				for _, want := range []string{"WHERE THE TIME WENT", "accept blue"} {
+					if !strings.Contains(out.String(), want) {
+						t.Errorf("%q is not in\n%s", want, out.String())
+					}
+				}
+				before, result, _ := strings.Cut(out.String(), "checkout: release r1 is completed")
+				if terminal == nil {
+					if before != "" || idle == 0 {
+						t.Errorf("%d lines say that it goes on; the output begins with %q", idle, before)
+					}
+					return
+				}
+				if idle > 0 || strings.Contains(result, "\r") || !strings.HasSuffix(before, "\r"+restOfLine) {
+					t.Errorf("%d lines on waits, and a live line in %q", idle, out.String()[max(0, len(before)-100):])
+				}
+				for live := range strings.SplitSeq(before, "\r") {
+					if text := strings.TrimSuffix(live, restOfLine); len([]rune(text)) >= 60 {
+						t.Errorf("wider than the terminal: %q", text)
+					}
+				}
+			})
+		})
+	}
+}

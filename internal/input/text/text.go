@@ -1,0 +1,189 @@
+// Package text reads text files as common programs save them: in UTF-8, with or without a byte
+// order mark, or in UTF-16, as Windows and Excel write it. It rejects other encodings and binary
+// files; the error names the detected format.
+package text
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/simplifiedchinese"
+	utf "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// EncodingError means that the encoding of a text is unknown.
+type EncodingError struct {
+	Line  int    // 1-based; the first line that is not UTF-8
+	Name  string // probable encoding, such as GBK
+	Guess string // the whole text in the probable encoding; empty if there is no guess
+	shown string // the line in the probable encoding
+}
+
+func (e *EncodingError) Error() string {
+	if e.Name == "" {
+		return fmt.Sprintf("line %d is not UTF-8, and its encoding is unknown: save the file as UTF-8", e.Line)
+	}
+	return fmt.Sprintf("line %d is not UTF-8 but seems to be %s (%q): save the file as UTF-8", e.Line, e.Name, e.shown)
+}
+
+// BinaryError means that a file is not a text file.
+type BinaryError struct {
+	Kind string // kind of file, with an article
+	Mend string // how to fix it
+}
+
+func (e *BinaryError) Error() string { return "is " + e.Kind + ", not text: " + e.Mend }
+
+// kinds contains the first bytes of binary files that are often used in place of a text file.
+var kinds = []struct {
+	magic string
+	is    BinaryError
+}{
+	{"\xd0\xcf\x11\xe0", BinaryError{"an Excel workbook (xls)", saveCSV}},
+	{"\x1f\x8b", BinaryError{"compressed by gzip", "decompress it first, such as by gunzip"}},
+	{"\x28\xb5\x2f\xfd", BinaryError{"compressed by zstd", "decompress it first, such as by zstd -d"}},
+	{"%PDF", BinaryError{"a PDF", "copy its text into a file"}},
+}
+
+const saveCSV = "in Excel, choose Save As and CSV UTF-8"
+
+func binaryKind(raw []byte) *BinaryError {
+	if bytes.HasPrefix(raw, []byte("PK\x03\x04")) {
+		if bytes.Contains(raw, []byte("xl/")) {
+			return &BinaryError{"an Excel workbook (xlsx)", saveCSV}
+		}
+		return &BinaryError{"a zip archive", "unpack it first"}
+	}
+	for i := range kinds {
+		if bytes.HasPrefix(raw, []byte(kinds[i].magic)) {
+			return &kinds[i].is
+		}
+	}
+	return nil
+}
+
+// Decode returns the text of a file, without a byte order mark. The error is a [*BinaryError] or
+// an [*EncodingError].
+func Decode(raw []byte) (string, error) {
+	if kind := binaryKind(raw); kind != nil {
+		return "", kind
+	}
+	if e := utf16(raw); e != nil {
+		decoded, err := e.NewDecoder().Bytes(raw)
+		return strings.TrimPrefix(string(decoded), "\ufeff"), err
+	}
+	raw = bytes.TrimPrefix(raw, []byte("\xef\xbb\xbf"))
+	switch {
+	case bytes.IndexByte(raw, 0) >= 0:
+		return "", &BinaryError{"binary", "want a text file"}
+	case utf8.Valid(raw) && bytes.IndexByte(raw, '\n') < 0: // line endings of older spreadsheets on a Mac
+		return strings.ReplaceAll(string(raw), "\r", "\n"), nil
+	case utf8.Valid(raw):
+		return string(raw), nil
+	}
+	return "", guess(raw)
+}
+
+// utf16 detects UTF-16 by its byte order mark, or by zeros in every other byte.
+func utf16(raw []byte) encoding.Encoding {
+	switch {
+	case bytes.HasPrefix(raw, []byte{0xff, 0xfe}):
+		return utf.UTF16(utf.LittleEndian, utf.UseBOM)
+	case bytes.HasPrefix(raw, []byte{0xfe, 0xff}):
+		return utf.UTF16(utf.BigEndian, utf.UseBOM)
+	case len(raw) < 4 || len(raw)%2 != 0 && raw[len(raw)-1] != '\n':
+		return nil
+	case raw[0] != 0 && raw[1] == 0 && raw[2] != 0 && raw[3] == 0:
+		return utf.UTF16(utf.LittleEndian, utf.IgnoreBOM)
+	case raw[0] == 0 && raw[1] != 0 && raw[2] == 0 && raw[3] != 0:
+		return utf.UTF16(utf.BigEndian, utf.IgnoreBOM)
+	}
+	return nil
+}
+
+// guess returns an error with the probable encoding. It suggests GBK if the text is valid GBK,
+// because few other texts are.
+func guess(raw []byte) error {
+	e, bad := &EncodingError{}, []byte(nil)
+	for line := range bytes.Lines(raw) {
+		e.Line++
+		if !utf8.Valid(line) {
+			bad = bytes.TrimSpace(line)
+			break
+		}
+	}
+	decoded, err := simplifiedchinese.GB18030.NewDecoder().Bytes(raw)
+	if err != nil || strings.ContainsFunc(string(decoded), func(r rune) bool { return r == utf8.RuneError || !unicode.IsGraphic(r) && !unicode.IsSpace(r) }) {
+		return e
+	}
+	e.Name, e.Guess = "GBK", string(decoded)
+	shown, _ := simplifiedchinese.GB18030.NewDecoder().Bytes(bad) // cannot fail: the whole text was decoded before
+	e.shown = string([]rune(string(shown))[:min(40, utf8.RuneCount(shown))])
+	return e
+}
+
+// MaxFile is the maximum size of a file for [Raw] and [File], in bytes.
+const MaxFile = 128 << 20
+
+// Raw reads a file, or the standard input for "-".
+func Raw(name string) ([]byte, error) {
+	in := io.Reader(os.Stdin)
+	if name != "-" {
+		file, err := os.Open(name)
+		if err != nil {
+			return nil, err
+		}
+		defer func() { _ = file.Close() }() // the file was only read
+		in = file
+	}
+	raw, err := io.ReadAll(io.LimitReader(in, MaxFile+1))
+	if err == nil && len(raw) > MaxFile {
+		err = fmt.Errorf("%s: longer than %d MiB", name, MaxFile>>20)
+	}
+	return raw, err
+}
+
+// File reads a text file, or the standard input for "-". Errors contain the name of the file.
+func File(name string) (string, error) {
+	raw, err := Raw(name)
+	if err != nil {
+		return "", err
+	}
+	decoded, err := Decode(raw)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", name, err)
+	}
+	return decoded, nil
+}
+
+// Reader decodes a stream in UTF-8 or UTF-16, which it detects by the byte order mark. Other
+// encodings cause an error. Compressed streams are returned unchanged.
+func Reader(r io.Reader) io.Reader {
+	ahead := bufio.NewReader(r)
+	if first, _ := ahead.Peek(4); binaryKind(first) != nil {
+		return ahead
+	}
+	return named{transform.NewReader(ahead, utf.BOMOverride(encoding.UTF8Validator))}
+}
+
+var errNotUTF8 = errors.New("the text is not UTF-8: save the file as UTF-8")
+
+// named is a reader that returns an error with instructions if the text is not UTF-8.
+type named struct{ io.Reader }
+
+func (r named) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if errors.Is(err, encoding.ErrInvalidUTF8) {
+		err = errNotUTF8
+	}
+	return n, err
+}

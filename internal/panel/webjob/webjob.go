@@ -1,0 +1,219 @@
+// Package webjob prepares the state of timed jobs for the command and the panel. It connects
+// package job with package control, which do not depend on each other.
+package webjob
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/job"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Coordinator is a job coordinator that also lists the jobs of all processes, by [job.DataID].
+type Coordinator interface {
+	job.Coordinator
+	Jobs(ctx context.Context) ([]string, error)
+}
+
+// List returns a function for control/web's WithJobs. The function returns all jobs that processes
+// currently have.
+func List(rules func(context.Context) (*sdk.Rules, error), c Coordinator) func(context.Context) ([]view.Job, error) {
+	return func(ctx context.Context) ([]view.Job, error) {
+		r, err := rules(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return All(ctx, c, c.Jobs, r, "")
+	}
+}
+
+// All returns the jobs in the list from names that belong to a service; "" means all services. A
+// job that cannot be read is in the result with its error.
+func All(ctx context.Context, c job.Coordinator, names func(context.Context) ([]string, error), rules *sdk.Rules, service string) ([]view.Job, error) {
+	ids, err := names(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]view.Job, 0, len(ids))
+	for _, id := range ids {
+		of, name := Split(id)
+		if service != "" && id != job.DataID(service, name) {
+			continue
+		}
+		j, err := Status(ctx, c, rules, of, name)
+		if err != nil {
+			j = &view.Job{Service: of, Job: name, Error: view.Line(err)}
+		}
+		all = append(all, *j)
+	}
+	return all, nil
+}
+
+// Split returns the service and the job in the name of a job's document. The returned service has
+// "_" in place of each slash, like the name of the document.
+func Split(id string) (service, name string) {
+	id = strings.TrimPrefix(id, "job.")
+	dot := strings.LastIndexByte(id, '.') // the name of a job contains no dot
+	return id[:max(dot, 0)], id[dot+1:]
+}
+
+// Status returns the state of a job, even if its processes have not agreed on the job yet. The
+// error wraps [job.ErrNoJob] if no process has it.
+func Status(ctx context.Context, c job.Coordinator, rules *sdk.Rules, service, name string) (*view.Job, error) {
+	o, err := job.NewAdmin(c, service).Job(ctx, name)
+	if !errors.Is(err, job.ErrNoJob) {
+		if err != nil {
+			return nil, err
+		}
+		return New(o, rules), nil
+	}
+	members, listed := c.Members(ctx, job.DataID(service, name))
+	if listed != nil {
+		return nil, listed
+	}
+	if len(members) == 0 {
+		return nil, err
+	}
+	return New(&job.Overview{Agreement: &job.Agreement{Service: service, Job: name}, Members: members}, rules), nil
+}
+
+// status is a [view.Job] that is being built.
+type status view.Job
+
+// New returns the state of a job under the rules. It uses the same functions as the processes.
+func New(o *job.Overview, rules *sdk.Rules) *view.Job {
+	a := o.Agreement
+	s := &status{
+		Service: a.Service, Job: a.Job, Schedule: a.Definition.Schedule, Revision: a.Revision,
+		Hold: NoteOf(a.Hold), Manual: NoteOf(a.Manual), Members: []view.JobMember{}, Items: []view.JobItem{},
+	}
+	s.colors(o.Members, rules)
+	nodes := make([]job.Node, 0, len(o.Members))
+	for _, m := range o.Members {
+		same := m.Definition == a.Definition.String()
+		runs := same && m.Lane == "" && rules.StageOf(a.Service, m.Color) == sdk.Full
+		nodes = append(nodes, job.Node{ID: m.ID, Drained: !runs})
+		s.Members = append(s.Members, view.JobMember{
+			ID: m.ID, Color: m.Color, Lane: m.Lane, Host: m.Host, Version: m.Version, Definition: m.Definition, Same: same, Runs: runs,
+		})
+	}
+	next := job.Assign(a.Job, len(o.Items), nodes, a.Owners) // the owners that the processes will agree on
+	for i, it := range o.Items {
+		s.Items = append(s.Items, s.item(it, next[i]))
+	}
+	s.Nobody, s.InLane = s.blockers(), inLane(o, rules)
+	return (*view.Job)(s)
+}
+
+// inLane returns the process that owns the shards of the newest run in a lane. It returns nil if
+// there was no such run or the lane no longer exists.
+func inLane(o *job.Overview, rules *sdk.Rules) *view.JobInLane {
+	a := o.Agreement
+	if a.InLane == nil {
+		return nil
+	}
+	if _, there := rules.Lane(a.InLane.Lane); !there {
+		return nil
+	}
+	run := &view.JobInLane{JobNote: *NoteOf(a.InLane), Lane: a.InLane.Lane}
+	owner := a.OwnersIn(run.Lane, rules, o.Members)[0]
+	at := slices.IndexFunc(o.Members, func(m job.Member) bool { return m.ID == owner })
+	switch {
+	case at >= 0:
+		run.Serving = o.Members[at].Lane
+	case len(o.Members) == 0:
+		run.Nobody = "no process has the job now"
+	default:
+		run.Nobody = fmt.Sprintf("the processes that serve lane %s have another number of shards than %d, or may not run any", run.Lane, a.Definition.Items)
+	}
+	return run
+}
+
+// NoteOf converts a note of a job. It returns nil if there is none.
+func NoteOf(n *job.Note) *view.JobNote {
+	if n == nil {
+		return nil
+	}
+	return &view.JobNote{At: n.At, By: n.By, Reason: n.Reason}
+}
+
+func (s *status) colors(members []job.Member, rules *sdk.Rules) {
+	rule := "the service is in no active channel"
+	if ch := rules.ActiveChannel(s.Service); ch != nil {
+		rule = fmt.Sprintf("channel %s, revision %d", ch.Name, ch.Revision)
+	}
+	for _, c := range []sdk.Color{sdk.Blue, sdk.Green, sdk.Neutral} {
+		of := view.JobColor{Color: c, Stage: rules.StageOf(s.Service, c), Rule: rule}
+		for _, m := range members {
+			if m.Color == c && m.Lane == "" {
+				of.Processes++
+			}
+		}
+		if of.Runs = of.Stage == sdk.Full; c != sdk.Neutral || of.Processes > 0 {
+			s.Colors = append(s.Colors, of)
+		}
+	}
+}
+
+func (s *status) item(it job.ItemStatus, next string) view.JobItem {
+	c := it.Claim
+	out := view.JobItem{Item: it.Number, Next: next, Fire: c.Fire, State: view.ItemIdle, By: c.By, Host: c.Host, Token: c.Token, Lane: c.Lane, InLane: c.InLane}
+	if c.Lane != "" {
+		out.Note = "ran in lane " + c.Lane
+	}
+	switch {
+	case errors.Is(it.Err, job.ErrClaim):
+		out = view.JobItem{Item: it.Number, Next: next, State: view.ItemUnreadable, Note: "EDITED BY HAND, replaced at a fire if it stays so: " + view.Line(it.Err)}
+	case it.Err != nil:
+		out = view.JobItem{Item: it.Number, Next: next, State: view.ItemUnreadable, Note: view.Line(it.Err)}
+	case c.Token == 0:
+		out.State = view.ItemNever
+	case c.Running:
+		out.State = view.ItemRunning
+		if !slices.ContainsFunc(s.Members, func(m view.JobMember) bool { return m.ID == c.By }) {
+			out.Note = "its process is gone: the item is free when its claim has not changed for a while"
+		}
+	}
+	return out
+}
+
+// blockers returns the reasons why no process can start a shard.
+func (s *status) blockers() (why []string) {
+	if s.Hold != nil {
+		why = append(why, fmt.Sprintf("it is on hold since %s %s", view.Stamp(s.Hold.At), s.Hold))
+	}
+	if slices.ContainsFunc(s.Members, func(m view.JobMember) bool { return m.Runs }) {
+		return why
+	}
+	if len(s.Members) == 0 {
+		return append(why, "no process has the job now")
+	}
+	if !slices.ContainsFunc(s.Members, func(m view.JobMember) bool { return m.Lane == "" }) {
+		lane := s.Members[0].Lane
+		return append(why, fmt.Sprintf("only processes in lanes have the job: run it with bluegreen job run %s %s --lane %s", s.Service, s.Job, lane))
+	}
+	var below, other []string
+	for _, c := range s.Colors {
+		switch {
+		case !c.Runs:
+			below = append(below, fmt.Sprintf("%s (%s) is at stage %s", c.Color, view.Count(c.Processes), c.Stage))
+		case c.Processes == 0:
+			below = append(below, c.Color.String()+" has no process with the job")
+		default:
+			other = append(other, c.Color.String())
+		}
+	}
+	if len(other) == 0 {
+		return append(why, "no process may run it: "+strings.Join(below, ", "))
+	}
+	who := strings.Join(other, " and ")
+	if s.Revision == 0 {
+		return append(why, who+" may run it, and has not said yet how")
+	}
+	return append(why, "the processes that may run it, of "+who+", have another definition; it takes the place of this one soon after their next fire")
+}

@@ -1,0 +1,61 @@
+package webjob
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/job"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// desk is an in-memory coordinator that lists two jobs. One of them no longer exists.
+type desk struct{ *job.Memory }
+
+func (desk) Jobs(context.Context) ([]string, error) {
+	return []string{job.DataID("order", "settle"), job.DataID("order", "gone")}, nil
+}
+
+func TestList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rules, shared := store.NewMemory(), desk{&job.Memory{}}
+		client, err := sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue, Host: "h", Boot: "b"}, rules,
+			sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() {
+			if err := client.Shutdown(context.Background()); err != nil {
+				t.Error(err)
+			}
+		}()
+		work := func(context.Context, job.Item) error { return nil }
+		if _, err := job.New(tracing.New(client), "settle", job.Every(time.Minute), 3, work, job.WithCoordinator(shared)); err != nil {
+			t.Fatal(err)
+		}
+		<-time.After(10 * time.Minute)
+		all, err := List(store.New(rules).Rules, shared)(t.Context())
+		if err != nil || len(all) != 2 {
+			t.Fatalf("got %+v, %v", all, err)
+		}
+		if j := all[0]; j.Service != "order" || j.Job != "settle" || len(j.Items) != 3 || j.LastFire().IsZero() || len(j.Members) != 1 || !j.Members[0].Runs || len(j.Nobody) != 0 {
+			t.Errorf("got %+v", j)
+		}
+		if j := all[1]; j.Job != "gone" || j.Error == "" {
+			t.Errorf("a job that nobody has: got %+v", j)
+		}
+		broken := errors.New("no rules")
+		if _, err := List(func(context.Context) (*sdk.Rules, error) { return nil, broken }, shared)(t.Context()); !errors.Is(err, broken) {
+			t.Errorf("got %v", err)
+		}
+	})
+}

@@ -1,0 +1,123 @@
+// Package webmq provides the message subscriptions for the panel. It connects package control/web
+// with package mq/handover, which do not depend on each other.
+package webmq
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/mq"
+	"github.com/bluegreen-go/bluegreen/mq/handover"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// List returns a function for [web.WithMessages]. The function returns the subscriptions of all
+// channels, each one once. If some channels cannot be read, it returns the subscriptions of the
+// others together with an error.
+func List(estate handover.Estate, brokers handover.Broker) func(context.Context) ([]web.Subscription, error) {
+	return func(ctx context.Context) ([]web.Subscription, error) {
+		once := readOnce(ctx, estate)
+		r, err := once.Rules(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return list(ctx, r, handover.New(once, brokers))
+	}
+}
+
+// reading reads the common data of an estate only once for all channels.
+type reading struct {
+	handover.Estate
+
+	rules   func() (*sdk.Rules, error)
+	agents  func() ([]sdk.Report, error)
+	history func() (string, error)
+}
+
+func readOnce(ctx context.Context, e handover.Estate) *reading {
+	return &reading{
+		Estate:  e,
+		rules:   sync.OnceValues(func() (*sdk.Rules, error) { return e.Rules(ctx) }),
+		agents:  sync.OnceValues(func() ([]sdk.Report, error) { return e.Agents(ctx) }),
+		history: sync.OnceValues(func() (string, error) { return e.Load(ctx, mq.DataID) }),
+	}
+}
+
+// Rules implements [handover.Estate].
+func (r *reading) Rules(context.Context) (*sdk.Rules, error) { return r.rules() }
+
+// Agents implements [handover.Estate].
+func (r *reading) Agents(context.Context) ([]sdk.Report, error) { return r.agents() }
+
+// Load implements [handover.Estate].
+func (r *reading) Load(ctx context.Context, dataID string) (string, error) {
+	if dataID == mq.DataID {
+		return r.history()
+	}
+	return r.Estate.Load(ctx, dataID)
+}
+
+// list returns the subscriptions of all channels that could be read, and the errors of the others.
+func list(ctx context.Context, r *sdk.Rules, h *handover.Handover) ([]web.Subscription, error) {
+	var all []web.Subscription
+	var errs []error
+	seen := map[mq.Subscription]bool{}
+	for _, ch := range r.Channels() {
+		found, err := h.Status(ctx, handover.Target{Channel: ch.Name})
+		if err != nil {
+			errs = append(errs, fmt.Errorf("channel %s: %w", ch.Name, err))
+		}
+		for i := range found {
+			if s := &found[i]; !seen[s.Subscription()] {
+				seen[s.Subscription()] = true
+				all = append(all, subscription(s))
+			}
+		}
+	}
+	return all, errors.Join(errs...)
+}
+
+var states = map[handover.State]web.SubscriptionState{
+	handover.Single: web.Single, handover.Prepared: web.Prepared, handover.Colored: web.Coloured, handover.Returning: web.Closing,
+}
+
+func subscription(s *handover.Status) web.Subscription {
+	out := web.Subscription{Service: s.Service, Group: s.Group, Topic: s.Topic, Channel: s.Channel, State: states[s.State]}
+	for i := range s.Groups {
+		switch g := group(&s.Groups[i]); s.Groups[i].Color {
+		case sdk.Blue:
+			out.Blue = g
+		case sdk.Green:
+			out.Green = g
+		default:
+			out.Base = g
+		}
+	}
+	var problems []string
+	for _, h := range s.Holds {
+		problems = append(problems, h.String())
+	}
+	out.Problem = strings.Join(problems, "; ")
+	return out
+}
+
+func group(g *handover.Group) web.ConsumerGroup {
+	out := web.ConsumerGroup{Strangers: g.Strangers()}
+	if len(g.Missing) == 0 {
+		out.Backlog = g.Waiting()
+	}
+	for _, m := range g.Members {
+		switch {
+		case m.Stranger:
+		case m.Color == sdk.Neutral:
+			out.Neutral++
+		default:
+			out.Members = out.Members.With(m.Color, out.Members.Of(m.Color)+1)
+		}
+	}
+	return out
+}

@@ -1,0 +1,127 @@
+// Package webregistry reads from Nacos which instances callers may see, for the command and the
+// panel.
+package webregistry
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// Explainer returns an explainer of calls to the given instances.
+func Explainer(s *store.Store, instances func(ctx context.Context, service string) ([]view.Instance, error)) *view.Explainer {
+	return &view.Explainer{Store: s, Instances: instances, Parse: func(text string) (sdk.Seed, bool, []sdk.Decision, error) {
+		return tracing.Parse(text, nil)
+	}}
+}
+
+// Records reads the instances that the registry server stores.
+type Records struct {
+	Nacos nacos.Config
+	Group string // of the instances
+}
+
+// Instances returns the enabled instances of a service, as callers may see them.
+func (r *Records) Instances(_ context.Context, service string) ([]view.Instance, error) {
+	found, err := r.enabled([]string{service})
+	return found[service], err
+}
+
+// Registry returns the enabled instances of several services, for [store.WithRegistry].
+func (r *Records) Registry(_ context.Context, services []string) (map[string][]store.Instance, error) {
+	found, err := r.enabled(services)
+	out := map[string][]store.Instance{}
+	for service, list := range found {
+		for _, i := range list {
+			out[service] = append(out[service], store.Instance{Address: i.Address, Color: i.Color})
+		}
+	}
+	return out, err
+}
+
+// enabled returns the enabled instances of the given services, by service.
+func (r *Records) enabled(services []string) (map[string][]view.Instance, error) {
+	proxy, end, err := r.Open()
+	if err != nil {
+		return nil, fmt.Errorf("registry: %w", err)
+	}
+	defer end()
+	names, err := proxy.Services(r.Group)
+	if err != nil {
+		return nil, fmt.Errorf("registry: %w", err)
+	}
+	found := map[string][]view.Instance{}
+	for _, name := range names {
+		if !slices.Contains(services, name) && !strings.HasPrefix(name, "providers:") {
+			continue
+		}
+		list, err := proxy.Instances(r.Group, name)
+		if err != nil {
+			return nil, fmt.Errorf("registry: %s: %w", name, err)
+		}
+		for _, h := range list {
+			if service := owner(name, h); slices.Contains(services, service) && h.Enable {
+				found[service] = append(found[service], newInstance(name, h))
+			}
+		}
+	}
+	for _, list := range found {
+		slices.SortFunc(list, func(a, b view.Instance) int { return strings.Compare(a.Address+a.Record, b.Address+b.Record) })
+	}
+	return found, nil
+}
+
+// owner returns the service that an instance belongs to. It uses the instance's own metadata if
+// present, and otherwise the names that dubbo sets.
+func owner(record string, h model.Instance) string {
+	if s := h.Metadata[registry.KeyService]; s != "" {
+		return s
+	}
+	if strings.HasPrefix(record, "providers:") {
+		return h.Metadata["application"]
+	}
+	return record
+}
+
+func newInstance(record string, h model.Instance) view.Instance {
+	color, err := sdk.ParseColor(h.Metadata[registry.KeyColor])
+	if err != nil {
+		color = sdk.Neutral
+	}
+	return view.Instance{
+		Address: fmt.Sprintf("%s:%d", h.Ip, h.Port), Color: color, Lane: h.Metadata[registry.KeyLane], Version: h.Metadata[registry.KeyVersion],
+		Weight: h.Weight, Record: record, Announced: h.Metadata[registry.KeyService] != "",
+	}
+}
+
+// Open connects to the registry. The caller must call end to close the connection.
+func (r *Records) Open() (client *naming.Client, end func(), err error) {
+	dir, err := os.MkdirTemp("", "bluegreen-cli-")
+	if err != nil {
+		return nil, nil, err
+	}
+	remove := func() { _ = os.RemoveAll(dir) }
+	p, err := r.Nacos.ClientParam(dir)
+	if err != nil {
+		remove()
+		return nil, nil, err
+	}
+	client, err = naming.Open(p.ServerConfigs, *p.ClientConfig)
+	if err != nil {
+		remove()
+		return nil, nil, err
+	}
+	return client, func() { client.Close(); remove() }, nil
+}
