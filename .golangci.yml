@@ -1,10 +1,9 @@
 # The linters that hold the style in CONTRIBUTING.md; what they cannot say is in
-# internal/layering. `make lint` runs them at
+# tools/layering. `make lint` runs them at
 # the version pinned in tools/go.mod, in every module of the repository.
 version: "2"
 
 run:
-  timeout: 15m
   relative-path-mode: cfg # this file's folder, in every module
 
 linters:
@@ -28,7 +27,7 @@ linters:
     - usetesting
   settings:
     depguard:
-      # The import graph as a whole is held by internal/layering; these rules
+      # The import graph as a whole is held by tools/layering; these rules
       # say it where the import is written.
       rules:
         libraries:
@@ -114,14 +113,18 @@ linters:
         linters: [staticcheck]
         text: SA1004
       # Helpers of tests take what a next test will want to say.
-      - path: ^(devstack/conformance|internal/dubbotest|internal/regsuite)/
+      - path: ^(devstack/conformance|internal/test/dubbotest|internal/test/regsuite)/
         linters: [unparam]
+      # RPC methods return errors because callers expect them.
+      - path: ^(examples|internal/test/readme)/
+        linters: [unparam]
+        text: error
       # Programs and test helpers start the programs that they are about.
       - path: ^(cmd|devstack|examples|internal|integration)/
         linters: [gosec]
         text: G204|G702|G703|G704
       # The integration module is helpers of tests from end to end.
-      - path: ^(integration|internal/dubbotest)/
+      - path: ^(integration|internal/test/dubbotest)/
         linters: [errcheck]
         source: defer .*(Close|RemoveAll)\(
       - path: ^integration/

@@ -1,36 +1,62 @@
-# The logic is in internal/build; this is the list of what there is.
+# `go test ./...` and `go vet ./...` are all that a change needs while you work on it.
 
 GO ?= go
+FUZZTIME ?= 10s
+
+# Folders with a go.mod of their own, next to the module itself.
+MODULES := tools integration benchmarks benchmarks/lanes deploy/kubernetes deploy/prometheus
+
+# These libraries race with themselves while they connect. Tests that link one of them run
+# without the race detector: its reports would be about code that is not ours.
+RACY := github.com/nacos-group/nacos-sdk-go|dubbo.apache.org/dubbo-go|github.com/dubbogo|github.com/apache/dubbo-getty|github.com/apache/rocketmq-client-go/v2/internal/remote
 
 .DEFAULT_GOAL := help
-.PHONY: help test lint unit integration shop fuzz bench tools clean
+.PHONY: help test race lint integration soak shop fuzz bench clean
 
 help: ## Show this list
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-12s %s\n", $$1, $$2}'
 
-test: ## Everything that has to pass: lint, unit, integration
-	@$(GO) run ./internal/build test
+# Most tests wait rather than compute, so packages run side by side. The time limit is for
+# tests that hang, not for slow machines.
+test: ## All tests of the module; needs Go alone, like go test ./...
+	$(GO) test -vet=off -p 4 -timeout 40m ./...
 
-lint: ## gofmt, golangci-lint (pinned) with go vet, package arrows, documents
-	@$(GO) run ./internal/build lint
+race: ## The same with the race detector, for the packages that it can judge; needs gcc or clang
+	$(GO) test -race -vet=off -timeout 40m $$($(GO) list -test -f '{{.ImportPath}} {{join .Deps " "}}' ./... | grep -vE ' ($(RACY))' | sed -nE 's/\.test .*//p')
 
-unit: ## Tests of the module, with the race detector where it makes sense
-	@$(GO) run ./internal/build unit
+# go test does not notice changed files outside of a module, hence -count=1.
+lint: bin/golangci-lint ## gofmt, golangci-lint (pinned), package arrows, documents, manifests, alert rules
+	@bad=$$(gofmt -l .); test -z "$$bad" || { echo "not formatted, run gofmt -w .:" $$bad >&2; exit 1; }
+	$(GO) test -C tools -count=1 ./...
+	$(GO) test -C deploy/kubernetes -count=1 ./...
+	$(GO) test -C deploy/prometheus -count=1 ./...
+	@for module in . $(filter-out tools,$(MODULES)); do \
+		echo "golangci-lint in $$module"; \
+		(cd $$module && $(CURDIR)/bin/golangci-lint run --config $(CURDIR)/.golangci.yml ./...) || failed=1; \
+	done; test -z "$$failed"
 
-integration: ## Suites against a real Nacos, RocketMQ and a Java caller (JDK 17+, Maven)
-	@$(GO) run ./internal/build integration
+bin/golangci-lint: tools/go.mod
+	@echo 'building golangci-lint: takes some minutes, once'
+	$(GO) build -C tools -ldflags='-s -w' -o $(CURDIR)/bin/ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+
+integration: ## Suites against a real Nacos, RocketMQ and ZooKeeper; needs JDK 17, Maven and Chromium
+	cd integration && $(GO) run ./cmd/suites
+
+soak: ## The long form of all tests: exhaustive models, thousands of schedules; takes hours
+	BLUEGREEN_SOAK=1 $(GO) test -vet=off -timeout 5h ./...
 
 shop: ## A whole release on the built-in servers; ARGS="-fast"
-	@$(GO) run ./examples/shop $(ARGS)
+	$(GO) run ./examples/shop $(ARGS)
 
 fuzz: ## Each fuzz target for FUZZTIME (10s)
-	@$(GO) run ./internal/build fuzz
+	@grep -rEo '^func Fuzz[A-Za-z0-9_]+' --include='*_test.go' $(MODULES:%=--exclude-dir=%) . | sed -E 's,/[^/]*:func , ,' | \
+	while read -r folder target; do \
+		echo "$$folder $$target"; $(GO) test -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) "$$folder" || exit 1; \
+	done
 
-bench: ## Benchmarks with allocations
-	@$(GO) run ./internal/build bench
-
-tools: ## Build the pinned linter into bin/
-	@$(GO) run ./internal/build tools
+bench: ## Benchmarks with allocations, and those against other libraries
+	$(GO) test -run '^$$' -bench . -benchmem ./...
+	$(GO) test -C benchmarks -run '^$$' -bench . -benchmem ./...
 
 clean: ## Remove bin/
-	@rm -rf bin
+	rm -rf bin

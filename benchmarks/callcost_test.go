@@ -12,7 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -20,17 +20,19 @@ func TestMain(m *testing.M) {
 	dubbotest.Main()
 	consumerMain()
 	goleak.VerifyTestMain(m,
-		goleak.IgnoreCurrent(), // what dubbo-go, nacos-sdk-go and rocketmq-client-go start when they are linked
-		goleak.IgnoreAnyFunction("github.com/apache/rocketmq-client-go/v2/primitive.WithRecover"), // of a closed producer, for a while
+		// Ignore goroutines that dubbo-go, nacos-sdk-go and rocketmq-client-go start when they are
+		// linked.
+		goleak.IgnoreCurrent(),
+		goleak.IgnoreAnyFunction("github.com/apache/rocketmq-client-go/v2/primitive.WithRecover"), // of a closed producer, for some time
 	)
 }
 
-// envJSON names a variable: the file for the raw numbers.
+// envJSON is the environment variable with the path of a file for the raw results.
 const envJSON = "BLUEGREEN_BENCH_JSON"
 
-// budget is the most that an arm may add, in allocations per call. What the SDK spares
-// dubbo-go in the caller is more than it adds there. Beginning a request takes some
-// beside those of its calls.
+// budget is the maximum number of allocations that an arm may add to a call. In the caller, the SDK
+// saves more allocations of dubbo-go than it adds. The start of a request needs some in addition to
+// those of its calls.
 var budget = map[string]struct{ caller, provider float64 }{
 	Idle:    {-15, 0},
 	Carried: {-8, 6},
@@ -39,18 +41,18 @@ var budget = map[string]struct{ caller, provider float64 }{
 
 const rounding = 0.5
 
-// attempts is how many times an arm may be over its budget before that counts.
+// attempts is how often an arm may exceed its budget before the test fails.
 const attempts = 4
 
-// arm is a caller and its provider, in processes of their own, and how it calls.
+// arm is a caller and its provider, in separate processes, with the way in which it calls.
 type arm struct {
 	name             string
 	caller, provider *dubbotest.Node
 	iface            string
-	asOne            bool // the calls belong to one request
+	asOne            bool // all calls belong to one request
 }
 
-// pair starts a provider and a caller. Names have the same length in all arms.
+// pair starts a provider and a caller. The names have the same length in all arms.
 func pair(t testing.TB, dev *devstack.Server, iface, group string) (caller, provider *dubbotest.Node) {
 	cfg := dubbotest.Config{Registry: dev.Addr(), RulesGroup: group, Plain: group == "", Version: "v1"}
 	p, c := cfg, cfg
@@ -60,7 +62,7 @@ func pair(t testing.TB, dev *devstack.Server, iface, group string) (caller, prov
 	return dubbotest.Start(t, c), provider
 }
 
-// publish puts the rules of a group into the devstack.
+// publish writes the rules of a group to the devstack.
 func publish(t testing.TB, dev *devstack.Server, group string, channels ...*sdk.Channel) {
 	t.Helper()
 	zero := sdk.Duration(0)
@@ -87,7 +89,7 @@ const (
 	busyGroup = "BG_BUSY"
 )
 
-// newArms starts everything and waits until every caller gets answers.
+// newArms starts all processes and waits until every caller gets answers.
 func newArms(t testing.TB) []arm {
 	dev := devstack.RunT(t)
 	publish(t, dev, idleGroup)
@@ -111,7 +113,8 @@ func newArms(t testing.TB) []arm {
 	return arms
 }
 
-// warmCalls fill dubbo-go's pools and the counters of the SDK.
+// warmCalls is the number of calls that fill the pools of dubbo-go and the counters of the SDK
+// before a measurement.
 const warmCalls = 300
 
 func (a *arm) warm(t testing.TB) {
@@ -130,9 +133,8 @@ func (a *arm) warm(t testing.TB) {
 	a.measure(warmCalls)
 }
 
-// chunk is how many calls are measured at a time. What happens in the background
-// meanwhile, such as a report or a heartbeat, only adds, so of allocations the
-// least chunk counts.
+// chunk is the number of calls in one measurement. Background work, such as reports and heartbeats,
+// can only add allocations, so the chunk with the fewest counts.
 const chunk = 25
 
 // measure makes the calls, rounded up to whole chunks.
@@ -160,8 +162,8 @@ func (a *arm) measure(calls int) Sample {
 
 func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
 
-// run measures every arm in every round. The order turns, so that no arm is
-// always the first after a pause or next to the same one.
+// run measures every arm in every round. The order rotates, so that no arm is always the first
+// after a pause.
 func run(arms []arm, rounds, calls int) *Report {
 	r := &Report{Go: runtime.Version(), CPUs: runtime.NumCPU(), Calls: calls, Rounds: map[string][]Sample{}}
 	for _, a := range arms {
@@ -176,16 +178,16 @@ func run(arms []arm, rounds, calls int) *Report {
 	return r
 }
 
-// TestCallCost holds the budgets of the whole call: allocations always, ratios
-// when asked for.
+// TestCallCost checks the budgets for whole calls: allocations always, and ratios only with
+// BLUEGREEN_BENCH.
 func TestCallCost(t *testing.T) {
 	withRatios := InFull()
 	rounds, calls := 3, 500
 	if withRatios {
 		rounds, calls = 15, 500
 	}
-	// Two processes of the very same arm can differ by one allocation per call for as long
-	// as they live, so where an arm is over its budget all are started anew.
+	// Two processes of the same arm can permanently differ by one allocation per call. If an arm
+	// exceeds its budget, all processes are therefore started again.
 	var r *Report
 	for range attempts {
 		t.Run("processes", func(t *testing.T) { r = run(newArms(t), rounds, calls) })
@@ -205,7 +207,7 @@ func TestCallCost(t *testing.T) {
 	write(t, r)
 }
 
-// overBudget lists the arms that allocate more than they may.
+// overBudget lists the arms that exceed their budget.
 func (r *Report) overBudget() (problems []string) {
 	for _, arm := range []string{Idle, Carried, Root} {
 		most := budget[arm]
@@ -249,7 +251,7 @@ func write(t *testing.T, r *Report) {
 	}
 }
 
-// BenchmarkCall is for a quick look at one arm; compare arms by TestCallCost.
+// BenchmarkCall gives a quick result for a single arm. Use TestCallCost to compare arms.
 func BenchmarkCall(b *testing.B) {
 	for _, a := range newArms(b) {
 		b.Run(a.name, func(b *testing.B) {

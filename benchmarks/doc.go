@@ -1,5 +1,5 @@
-// Package benchmarks measures what the SDK costs a service: the whole triple
-// unary call of dubbo-go over loopback, with the SDK and without. README.md says
-// how to read the result. It is a module of its own, so that what it compares
-// with never becomes a dependency of the library.
+// Package benchmarks measures the cost of the SDK in a service. It compares complete unary triple
+// calls of dubbo-go over the loopback interface, with and without the SDK. README.md explains the
+// results. The package is in a separate module, so that the frameworks for comparison do not become
+// dependencies of the library.
 package benchmarks

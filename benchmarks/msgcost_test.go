@@ -27,13 +27,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// What a message costs its subscriber: a plain consumer of one group beside a
-// process that runs all three groups of a subscription, as one does while the
-// other colour is drained. Both handle every message of the same topic at the same
-// time, in processes of their own; measured is the CPU time of each.
+// These tests measure the cost of a message in its subscriber. They compare a plain consumer of one
+// group with a process that runs all three groups of a subscription, as a process does while the
+// other colour is drained. Both handle every message of the same topic at the same time, in
+// separate processes. The result is the CPU time of each process.
 
 const (
-	envConsumer  = "BLUEGREEN_MESSAGE_CONSUMER" // in a child: what it is
+	envConsumer  = "BLUEGREEN_MESSAGE_CONSUMER" // makes this binary run as a consumer; its value is a consumerSpec
 	costTopic    = "orders-placed"
 	costGroup    = "stock"
 	plainGroup   = "plain"
@@ -42,7 +42,7 @@ const (
 	costLimit    = 3 * time.Minute
 )
 
-// consumerSpec is what a child is.
+// consumerSpec is the configuration of a child.
 type consumerSpec struct {
 	Plain      bool
 	NameServer string
@@ -50,14 +50,14 @@ type consumerSpec struct {
 	History    string // the document
 }
 
-// consumed is what a child says: that it is ready, and then what it took.
+// consumed is a message of a child: first that it is ready, and then its CPU time.
 type consumed struct {
 	Ready bool
 	CPU   time.Duration
 	Err   string
 }
 
-// consumerMain is a child's main function; it returns in the parent.
+// consumerMain runs a consumer and exits if this process was started as one.
 func consumerMain() {
 	text := os.Getenv(envConsumer)
 	if text == "" {
@@ -157,7 +157,7 @@ func processCPU() time.Duration {
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }
 
-// child starts a consumer and waits until it is ready; wait returns what it took.
+// child starts a consumer and waits until it is ready. wait returns its CPU time.
 func child(t *testing.T, spec consumerSpec) (wait func() time.Duration) {
 	t.Helper()
 	text, err := json.Marshal(spec)
@@ -196,7 +196,8 @@ func child(t *testing.T, spec consumerSpec) (wait func() time.Duration) {
 	}
 }
 
-// prepareCost makes the groups, and returns the history's document and a stamp.
+// prepareCost creates the groups. It returns the document of the history, and the epoch for
+// messages.
 func prepareCost(t *testing.T, nameServer string) (doc, epoch string) {
 	t.Helper()
 	admin, err := rmq.NewAdmin([]string{nameServer}, primitive.Credentials{})
@@ -225,8 +226,7 @@ func prepareCost(t *testing.T, nameServer string) (doc, epoch string) {
 	return doc, h.Stamp("").Property()
 }
 
-// sendCost sends messages of all three owners in turn, at a rate that both sides
-// can follow.
+// sendCost sends messages of all three owners in turn, at a rate that both consumers can handle.
 func sendCost(t *testing.T, nameServer, epoch string, n int) {
 	t.Helper()
 	p, err := rocketmq.NewProducer(producer.WithNsResolver(primitive.NewPassthroughResolver([]string{nameServer})), producer.WithGroupName("senders"))
@@ -250,8 +250,8 @@ func sendCost(t *testing.T, nameServer, epoch string, n int) {
 	}
 }
 
-// TestMessageCost compares. Without BLUEGREEN_BENCH it only looks whether both
-// sides get everything.
+// TestMessageCost compares the two consumers. Without BLUEGREEN_BENCH it only checks that both
+// receive all messages.
 func TestMessageCost(t *testing.T) {
 	rlog.SetLogLevel("fatal")
 	n, rounds := messagesFew, 1

@@ -8,18 +8,19 @@ import (
 	"testing"
 )
 
-// Env names the variable that has figures taken in full: 1 to look at them and to
-// hold their limits, "update" to put them into the documentation as well.
+// Env is the environment variable that requests complete measurements. With any value, the tests
+// print the results and check their limits. With "update" they also write the results to the
+// documentation.
 const Env = "BLUEGREEN_BENCH"
 
-// InFull reports whether figures are to be taken in full. Otherwise tests take only
-// as many as it needs to notice that something has become many times slower.
+// InFull reports whether complete measurements are requested. Otherwise tests measure only enough
+// to detect that a step has become many times slower.
 func InFull() bool { return os.Getenv(Env) != "" }
 
-// pages are where the tables stand, in the repository.
+// pages lists the pages with tables, relative to the root of the repository.
 var pages = []string{"docs/performance.md", "README.md", "README.zh-CN.md"}
 
-// Show shows a table, and records it if it is to.
+// Show prints a table. With "update" it also writes the table to the documentation.
 func Show(t testing.TB, name string, table []string) {
 	t.Helper()
 	t.Logf("%s\n%s", name, strings.Join(table, "\n"))
@@ -28,14 +29,14 @@ func Show(t testing.TB, name string, table []string) {
 	}
 }
 
-// record puts a table into the documentation, wherever marks have its name, if it is to.
-// Its first two lines are the head.
+// record writes a table to all places in the documentation that are marked with its name. The first
+// two lines are the header. It has an effect only with "update".
 func record(name string, table []string) error {
 	if os.Getenv(Env) != "update" {
 		return nil
 	}
 	places := 0
-	first, err := find(pages[0]) // others of these names are elsewhere, too
+	first, err := find(pages[0]) // other directories may also contain files with the other names
 	if err != nil {
 		return err
 	}
@@ -64,8 +65,8 @@ func record(name string, table []string) error {
 	return nil
 }
 
-// find returns a file of the repository as seen from the working folder, which in a
-// test is that of its package.
+// find returns the path of a file in the repository relative to the working directory, which in a
+// test is the directory of its package.
 func find(file string) (string, error) {
 	for up := ""; len(up) < 12; up += "../" {
 		if path := filepath.Join(up, file); exists(path) {

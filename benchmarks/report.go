@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Arm names. Plain and Again are the same thing in processes of their own: what
-// differs between them is noise.
+// Names of the arms. Plain and Again are identical, in separate processes. The difference between
+// them is noise.
 const (
 	Plain   = "plain"
 	Again   = "plain again"
@@ -15,8 +15,8 @@ const (
 	Root    = "root of a request"
 )
 
-// Sample is what one round of calls took in one arm, per call: of allocations and
-// bytes the least over small parts of the round, of the time the median.
+// Sample contains the cost per call of one arm in one round. Allocations and bytes are the minimum
+// over small parts of the round, the time is the median.
 type Sample struct {
 	CallerAllocs   float64 `json:"callerAllocs"`
 	ProviderAllocs float64 `json:"providerAllocs"`
@@ -26,7 +26,7 @@ type Sample struct {
 	P50Micros      float64 `json:"p50Micros"`
 }
 
-// Report holds the raw numbers.
+// Report contains the raw results.
 type Report struct {
 	Go       string              `json:"go"`
 	CPUs     int                 `json:"cpus"`
@@ -52,24 +52,24 @@ func providerBytes(s Sample) float64  { return s.ProviderBytes }
 func cpu(s Sample) float64            { return s.CPUMicros }
 func p50(s Sample) float64            { return s.P50Micros }
 
-// Added returns how much more of a field an arm has than the plain one, by medians.
+// Added returns the difference between the median of a field in an arm and that in the plain arm.
 func (r *Report) Added(arm string, field func(Sample) float64) float64 {
 	return MedianOf(r.column(arm, field)).Median - MedianOf(r.column(Plain, field)).Median
 }
 
-// AddedAtLeast returns how much more of a field an arm has than the plain ones, by the
-// least of all rounds: for what noise can only add to, such as allocations.
+// AddedAtLeast returns the difference between the minimum of a field in an arm and that in the
+// plain arms. Use it for values that noise can only increase, such as allocations.
 func (r *Report) AddedAtLeast(arm string, field func(Sample) float64) float64 {
 	return slices.Min(r.column(arm, field)) - max(slices.Min(r.column(Plain, field)), slices.Min(r.column(Again, field)))
 }
 
-// Ratio returns the median over the rounds of an arm's value over the plain one's
-// in the same round.
+// Ratio returns the ratio of an arm's value to the plain one of the same round, as the median over
+// all rounds.
 func (r *Report) Ratio(arm string, field func(Sample) float64) Interval {
 	return MedianOf(ratios(r.column(arm, field), r.column(Plain, field)))
 }
 
-// slack is how far above the noise a ratio may lie.
+// slack is how far a ratio may exceed the noise.
 const slack = 0.03
 
 // judge compares a ratio with the noise of the same measurement.
@@ -85,7 +85,7 @@ func (r *Report) judge(arm, what string, field func(Sample) float64) (verdict st
 		arm, what, got.Median, word, limit, Again, noise.Median, noise.Low, noise.High, slack), ok
 }
 
-// Table renders the report.
+// Table returns the report as a Markdown table.
 func (r *Report) Table() []string {
 	table := []string{
 		"| %d CPUs | caller: allocations | added | provider: allocations | added | bytes added, both | CPU time ratio | p50 ratio |", "|---|--:|--:|--:|--:|--:|--:|--:|",

@@ -13,35 +13,35 @@ import (
 	"time"
 )
 
-// Arm is one way to do something. Do does it n times.
+// Arm is one variant in a comparison. Do executes it n times.
 type Arm struct {
 	Name string
 	Do   func(n int)
 }
 
-// Side is what several arms took, measured side by side.
+// Side contains the results of several arms that were measured alternately.
 type Side struct {
-	Nanos  map[string][]float64 // CPU time for one time, by round
-	Clock  map[string][]float64 // the same on the clock
-	Allocs map[string]float64   // objects put on the heap for one time, the least of all rounds
+	Nanos  map[string][]float64 // CPU time per execution, by round
+	Clock  map[string][]float64 // elapsed time per execution, by round
+	Allocs map[string]float64   // heap objects per execution, the minimum of all rounds
 }
 
-// Meter says how to measure.
+// Meter configures a measurement.
 type Meter struct {
 	Rounds int
-	Slice  time.Duration        // of CPU time that an arm gets in a round, about
-	CPU    func() time.Duration // that was used so far; nil: by this process
+	Slice  time.Duration        // approximate CPU time of an arm in each round
+	CPU    func() time.Duration // returns the CPU time used so far; nil for that of this process
 }
 
-// BySide measures the arms in turn, so many rounds, each arm for about a slice in a
-// round.
+// BySide measures the arms alternately for a number of rounds. In each round, every arm runs for
+// about the duration of slice.
 func BySide(rounds int, slice time.Duration, arms ...Arm) *Side {
 	return Meter{Rounds: rounds, Slice: slice}.BySide(arms...)
 }
 
-// BySide measures the arms in turn; the order turns too. It counts CPU time, and that
-// on the clock, which says little on a machine that has other things to do. Whatever
-// the process does besides, such as collecting garbage, counts for the arm that runs.
+// BySide measures the arms alternately, and rotates their order. It measures CPU time and elapsed
+// time; the latter is unreliable on a busy machine. Other work of the process, such as garbage
+// collection, counts for the arm that is running.
 func (m Meter) BySide(arms ...Arm) *Side {
 	if m.CPU == nil {
 		m.CPU = CPU
@@ -65,9 +65,9 @@ func (m Meter) BySide(arms ...Arm) *Side {
 	return s
 }
 
-// calibrate finds out how many times an arm does what it does in a slice.
+// calibrate returns how often an arm can be executed in a slice.
 func (m Meter) calibrate(a Arm) int {
-	a.Do(2) // what is made at first use is not counted
+	a.Do(2) // exclude the cost of the first use
 	for n := 1; ; n *= 2 {
 		if u := m.spend(a, n); u.cpu*float64(n) > float64(m.Slice)/4 {
 			return max(1, int(float64(m.Slice)/u.cpu))
@@ -75,7 +75,7 @@ func (m Meter) calibrate(a Arm) int {
 	}
 }
 
-// used is what one time took.
+// used is the cost of one execution.
 type used struct{ cpu, clock, allocs float64 }
 
 func (m Meter) spend(a Arm, n int) used {
@@ -100,12 +100,12 @@ func CPU() time.Duration {
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }
 
-// Ratio returns what an arm took over what another did in the same round.
+// Ratio returns the ratio between the CPU times of arm and over in the same rounds.
 func (s *Side) Ratio(arm, over string) Interval {
 	return MedianOf(ratios(s.Nanos[arm], s.Nanos[over]))
 }
 
-// Speed returns how many times an arm does what it does while another does it once.
+// Speed returns how many executions of arm take the same elapsed time as one execution of over.
 func (s *Side) Speed(arm, over string) Interval {
 	return MedianOf(ratios(s.Clock[over], s.Clock[arm]))
 }
@@ -113,7 +113,7 @@ func (s *Side) Speed(arm, over string) Interval {
 // Median returns the CPU time of an arm in nanoseconds.
 func (s *Side) Median(arm string) float64 { return MedianOf(s.Nanos[arm]).Median }
 
-// Rows returns a line of a table for each arm: what, the arm, its CPU time, its
+// Rows returns a table row for each arm. It contains a title, the arm, its CPU time, its
 // allocations, and the ratio to the arm over with its interval.
 func (s *Side) Rows(what, over string, arms ...Arm) (lines []string) {
 	for _, a := range arms {
@@ -127,8 +127,8 @@ func (s *Side) Rows(what, over string, arms ...Arm) (lines []string) {
 	return lines
 }
 
-// Grid returns a table of CPU times with a line for each arm, the quickest first, and
-// a column for each number of instances. What was not measured is left open.
+// Grid returns a table of CPU times with a row for each arm, the fastest first, and a column for
+// each number of instances. Cells without a measurement are empty.
 func Grid(title string, sizes []int, nanos map[string]map[int]Interval) []string {
 	head, line := "| "+title+" |", "|---|"
 	for _, n := range sizes {
@@ -151,7 +151,7 @@ func Grid(title string, sizes []int, nanos map[string]map[int]Interval) []string
 	return table
 }
 
-// Span writes nanoseconds with the digits that count.
+// Span formats nanoseconds with the significant digits.
 func Span(nanos float64) string {
 	switch {
 	case nanos < 1e3:
@@ -164,7 +164,7 @@ func Span(nanos float64) string {
 	return fmt.Sprintf("%.1f ms", nanos/1e6)
 }
 
-// Rounded writes a number with two digits that count, and commas.
+// Rounded formats a number with two significant digits and with commas.
 func Rounded(x float64) string {
 	unit := math.Pow(10, max(0, math.Floor(math.Log10(x))-1))
 	digits := strconv.Itoa(int(math.Round(x/unit) * unit))

@@ -5,15 +5,14 @@ import (
 	"slices"
 )
 
-// Interval is the median of a sample with an interval for the median of what it
-// was drawn from.
+// Interval is the median of a sample with a confidence interval for the median of its distribution.
 type Interval struct {
 	Median float64 `json:"median"`
 	Low    float64 `json:"low"`
 	High   float64 `json:"high"`
 }
 
-// String writes the median and the interval.
+// String returns the median and the interval.
 func (i Interval) String() string {
 	digits := 2
 	if i.Median < 0.095 {
@@ -22,13 +21,13 @@ func (i Interval) String() string {
 	return fmt.Sprintf("%.*f [%.*f, %.*f]", digits, i.Median, digits, i.Low, digits, i.High)
 }
 
-// risk is the greatest probability that the interval misses.
+// risk is the maximum probability that the interval does not contain the true median.
 const risk = 0.05
 
-// MedianOf returns the median with the narrowest symmetric pair of order
-// statistics that holds the true median with a probability of at least 95 %,
-// whatever the distribution. Fewer than six values have no such pair; the
-// interval is then all of them. An empty sample gives zeros.
+// MedianOf returns the median with a confidence interval of at least 95 %, which is valid for every
+// distribution. It is the narrowest symmetric pair of order statistics. With fewer than six values
+// there is no such pair, and the interval contains all values. For an empty sample, all results are
+// 0.
 func MedianOf(sample []float64) Interval {
 	n := len(sample)
 	if n == 0 {
@@ -54,7 +53,7 @@ func rank(n int) int {
 	return k
 }
 
-// ratios divides pair by pair.
+// ratios divides the values pairwise.
 func ratios(of, by []float64) []float64 {
 	out := make([]float64, min(len(of), len(by)))
 	for i := range out {

@@ -6,7 +6,7 @@ import (
 )
 
 func TestRank(t *testing.T) {
-	// From tables of the sign test at 5 %, both sides.
+	// From tables of the two-sided sign test at 5 %.
 	for n, want := range map[int]int{1: 1, 5: 1, 6: 1, 8: 1, 9: 2, 10: 2, 12: 3, 15: 4, 20: 6, 25: 8, 50: 18} {
 		if got := rank(n); got != want {
 			t.Errorf("rank(%d) = %d, want %d", n, got, want)

@@ -2,6 +2,8 @@ package integration_test
 
 import (
 	"context"
+	"net"
+	"os"
 	"testing"
 	"time"
 
@@ -10,32 +12,71 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/internal/proxy"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// TestConformance holds the real server to the same suite as the devstack's. What
-// differs between the two fails in one of them.
-func TestConformance(t *testing.T) {
-	t.Parallel() // both wait a lot, for servers of their own
-	s := nacos.RunT(t)
+// realNacos is a server behind a proxy.
+type realNacos struct {
+	*nacos.Server
+	proxy   *proxy.Proxy
+	through constant.ServerConfig // the proxy's address
+}
+
+func (n realNacos) cut(_ testing.TB, during func()) {
+	n.proxy.Cut()
+	defer n.proxy.Resume()
+	during()
+}
+
+func (n realNacos) restart(t testing.TB) {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*eventually.Limit)
+	defer cancel()
+	addr := n.Addr()
+	if err := n.Restart(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if n.Addr() != addr {
+		t.Errorf("address after Restart %s, want %s", n.Addr(), addr)
+	}
+}
+
+// TestNacos runs the suites of the devstack's Nacos with a real server. If the two behave
+// differently, one of the suites fails.
+func TestNacos(t *testing.T) {
+	t.Parallel()                                                    // the tests mostly wait, for separate servers
+	s := nacos.RunT(t, nacos.Options{Properties: map[string]string{ // instead of one minute
+		"nacos.naming.clean.expired-metadata.expired-time": "15000",
+		"nacos.naming.clean.expired-metadata.interval":     "1000",
+	}})
 	p, port, err := proxy.StartPair(s.Host(), s.Port())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(p.Close)
-	conformance.Run(t, conformance.Target{
-		Servers: []constant.ServerConfig{*constant.NewServerConfig("127.0.0.1", uint64(port))},
-		Admin:   conformance.HTTPAdmin(s.Addr()),
-		Cut: func(_ testing.TB, during func()) {
-			p.Cut()
-			defer p.Resume()
-			during()
-		},
-		Restart: func(t testing.TB) {
-			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
-			defer cancel()
-			if err := s.Restart(ctx); err != nil {
-				t.Fatal(err)
-			}
-		},
+	n := realNacos{s, p, *constant.NewServerConfig("127.0.0.1", uint64(port))}
+	t.Run("conformance", func(t *testing.T) {
+		conformance.Run(t, conformance.Target{
+			Servers: []constant.ServerConfig{n.through}, Admin: conformance.HTTPAdmin(s.Addr()), HTTP: s.Addr(), Cut: n.cut, Restart: n.restart,
+		})
 	})
+	t.Run("coordinator", func(t *testing.T) { testCoordinator(t, n) })
+	t.Run("stop", func(t *testing.T) { testStop(t, s) })
+}
+
+// testStop checks that a killed or stopped server leaves no process or files behind. The suites
+// jobs and faults check that a killed server can start again with its data.
+func testStop(t *testing.T, s *nacos.Server) {
+	s.Kill()
+	if c, err := net.DialTimeout("tcp", s.Addr(), time.Second); err == nil {
+		c.Close()
+		t.Error("the port answers after Kill")
+	}
+	s.Stop()
+	s.Stop()
+	if err := s.Restart(t.Context()); err == nil {
+		t.Error("Restart after Stop = nil, want an error")
+	}
+	if left, _ := os.ReadDir(s.Home()); len(left) > 0 {
+		t.Errorf("left after Stop: %v", left)
+	}
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 )
 
-// TestRocketMQConformance holds the real name server and broker to the same suite
-// as the devstack's. Its retries would take 40 seconds with the broker's own delay
-// levels, of which only the first is looked at, and its questions about transactions
-// eight minutes.
+// TestRocketMQConformance runs the suite of the devstack's RocketMQ with a real name server and
+// broker. It replaces the delay levels: with those of the broker, the retries would take 40 seconds
+// although the suite checks only the first level, and the checks of transactions would take eight
+// minutes.
 func TestRocketMQConformance(t *testing.T) {
 	t.Parallel()
 	levels := make([]time.Duration, 18)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dubbo.apache.org/dubbo-go/v3/client"
-	_ "dubbo.apache.org/dubbo-go/v3/imports" // every cluster, balancer, filter and router, as in most services
+	_ "dubbo.apache.org/dubbo-go/v3/imports" // all clusters, balancers, filters and routers, as in most services
 
 	"github.com/dubbogo/gost/log/logger"
 
@@ -18,8 +18,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// install puts the SDK into this process, which from then on is a gateway in front
-// of a channel that is being released.
+// install adds the SDK to this process, which then acts as a gateway for a channel with an active
+// release.
 func install(t *testing.T) *tracing.Tracer {
 	t.Helper()
 	source, err := sdk.NewMemorySource(&sdk.Channel{
@@ -40,7 +40,7 @@ func install(t *testing.T) *tracing.Tracer {
 	return tracer
 }
 
-// Names of the arms; plain and again are the same thing twice.
+// Names of the arms. plain and again are identical.
 const (
 	plain    = "dubbo-go"
 	again    = "dubbo-go again"
@@ -48,7 +48,7 @@ const (
 	balanced = "with the SDK and its load balancer"
 )
 
-// calls makes calls of the request that ctx belongs to.
+// calls returns an arm that makes calls in the request of ctx.
 func calls(ctx context.Context, t *testing.T, name string, r *reference) benchmarks.Arm {
 	return benchmarks.Arm{Name: name, Do: func(n int) {
 		for range n {
@@ -59,8 +59,8 @@ func calls(ctx context.Context, t *testing.T, name string, r *reference) benchma
 	}}
 }
 
-// TestCaller compares what happens in a process before and after it has the SDK:
-// references made before know nothing of it.
+// TestCaller compares calls before and after the SDK is added to the process. References that were
+// created before do not use the SDK.
 func TestCaller(t *testing.T) {
 	logger.SetLoggerLevel("error")
 	order := orders(t)
@@ -94,8 +94,8 @@ func TestCaller(t *testing.T) {
 	t.Run("pick", func(t *testing.T) { comparePicks(ctx, t, picks) })
 }
 
-// limits of the ratio to dubbo-go without the SDK, by instances, far above what is
-// measured: they notice that something is done again for each call or instance.
+// limits contains the maximum ratios to dubbo-go without the SDK, by number of instances. They are
+// far above the measured values, and detect work that is repeated for each call or instance.
 var limits = map[int]struct{ routed, balanced float64 }{
 	1: {1, 1}, 10: {0.9, 0.9}, 100: {0.8, 0.5}, 1000: {0.7, 0.1},
 }

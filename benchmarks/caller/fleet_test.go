@@ -20,40 +20,39 @@ import (
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// fleet is a registry in which every service has instances at once: as many as the
-// name of its interface says. It stands for Nacos, of which nothing is to be seen
-// between two changes.
+// fleet is a registry in which every service immediately has instances. Their number is part of the
+// interface name. It replaces Nacos, which has no influence on calls between two changes.
 type fleet struct{ url *common.URL }
 
 const fleetName = "fleet"
 
-// Register does nothing: there are callers only.
+// Register has no effect, because there are only callers.
 func (f *fleet) Register(*common.URL) error { return nil }
 
-// UnRegister does nothing.
+// UnRegister has no effect.
 func (f *fleet) UnRegister(*common.URL) error { return nil }
 
-// Subscribe does nothing: nothing changes.
+// Subscribe has no effect, because the instances never change.
 func (f *fleet) Subscribe(*common.URL, dubboregistry.NotifyListener) error { return nil }
 
-// UnSubscribe does nothing.
+// UnSubscribe has no effect.
 func (f *fleet) UnSubscribe(*common.URL, dubboregistry.NotifyListener) error { return nil }
 
-// GetURL returns the registry's URL.
+// GetURL returns the URL of the registry.
 func (f *fleet) GetURL() *common.URL { return f.url }
 
 // IsAvailable returns true.
 func (f *fleet) IsAvailable() bool { return true }
 
-// Destroy does nothing.
+// Destroy has no effect.
 func (f *fleet) Destroy() {}
 
-// LoadSubscribeInstances tells of the instances.
+// LoadSubscribeInstances reports the instances.
 func (f *fleet) LoadSubscribeInstances(consumer *common.URL, l dubboregistry.NotifyListener) error {
 	iface := consumer.Service()
 	n, err := strconv.Atoi(iface[strings.LastIndex(iface, "N")+1:])
@@ -68,8 +67,8 @@ func (f *fleet) LoadSubscribeInstances(consumer *common.URL, l dubboregistry.Not
 	return nil
 }
 
-// provider returns the URL of an instance with the parameters that dubbo-go writes.
-// Those of interfaces that begin with "sdk" have what the SDK adds.
+// provider returns the URL of an instance with the parameters that dubbo-go writes. For interfaces
+// with the prefix "sdk", it adds those of the SDK.
 func provider(protocol, iface string, i int) *common.URL {
 	params := map[string]string{
 		"anyhost": "true", "application": "order", "bean.name": "Order", "category": "providers", "environment": "production", "export": "true",
@@ -91,7 +90,7 @@ func provider(protocol, iface string, i int) *common.URL {
 	return url
 }
 
-// instant is a protocol whose calls are answered at once, by nobody.
+// instant is a protocol that answers calls immediately, without a provider.
 type instant struct{ base.BaseProtocol }
 
 // Refer returns an invoker.
@@ -99,11 +98,11 @@ func (*instant) Refer(url *common.URL) base.Invoker { return &answer{base.NewBas
 
 type answer struct{ *base.BaseInvoker }
 
-// Invoke answers.
+// Invoke returns an empty result.
 func (*answer) Invoke(context.Context, base.Invocation) result.Result { return &result.RPCResult{} }
 
-// shared is triple to one provider, which stands for all instances of a service. They
-// share its connection, so that none has to be opened while calls are measured.
+// shared is the triple protocol with a single provider for all instances of a service. They share
+// its connection, so that no connection is opened during a measurement.
 type shared struct {
 	base.BaseProtocol
 	port string
@@ -140,7 +139,7 @@ const (
 	sharedName  = "shared"
 )
 
-// extend puts the registry and the protocol into dubbo-go's maps.
+// extend registers the registry and the protocols in dubbo-go.
 func extend(port int) {
 	p := &shared{BaseProtocol: base.NewBaseProtocol(), port: strconv.Itoa(port), real: map[string]base.Invoker{}}
 	extension.SetProtocol(sharedName, func() base.Protocol { return p })
@@ -148,13 +147,13 @@ func extend(port int) {
 	extension.SetProtocol(instantName, func() base.Protocol { return &instant{base.NewBaseProtocol()} })
 }
 
-// reference is an interface that the process calls.
+// reference is a reference to an interface that the process calls.
 type reference struct{ conn *client.Connection }
 
-// serviceName names an interface of n instances.
+// serviceName returns the name of an interface with n instances.
 func serviceName(prefix string, n int) string { return fmt.Sprintf("%s.OrderN%d", prefix, n) }
 
-// refer makes a reference to a service of n instances.
+// refer creates a reference to a service with n instances.
 func refer(t testing.TB, protocol, prefix string, n int, opts ...client.ReferenceOption) *reference {
 	t.Helper()
 	c, err := client.NewClient(client.WithClientNoCheck(), client.WithClientRequestTimeout(3*time.Second),
@@ -169,7 +168,8 @@ func refer(t testing.TB, protocol, prefix string, n int, opts ...client.Referenc
 		t.Fatal(err)
 	}
 	r, limit := &reference{conn}, time.Minute
-	for deadline := time.Now().Add(limit); ; <-time.After(50 * time.Millisecond) { // a provider listens before it has all its services
+	// A provider listens before all its services are available.
+	for deadline := time.Now().Add(limit); ; <-time.After(50 * time.Millisecond) {
 		err := r.call(t.Context())
 		if err == nil {
 			return r

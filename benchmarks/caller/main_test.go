@@ -4,10 +4,11 @@ import (
 	"os"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
-// No look for leaks: dubbo-go's references of this process are never given up.
+// TestMain does not check for leaked goroutines, because the references of dubbo-go in this process
+// are never closed.
 func TestMain(m *testing.M) {
 	dubbotest.Main()
 	os.Exit(m.Run())

@@ -21,8 +21,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// picksOfDubbo returns dubbo-go's ways to choose an instance, as they are before the
-// SDK is there. That for tags is the one that can tell colours apart.
+// picksOfDubbo returns the functions by which dubbo-go selects an instance without the SDK. The tag
+// router is the only one that can distinguish colours.
 func picksOfDubbo() map[string]func(list []base.Invoker) func(int) {
 	ways := map[string]func([]base.Invoker) func(int){}
 	for _, name := range extension.GetAllLoadbalanceNames() {
@@ -55,8 +55,8 @@ func selects(b loadbalance.LoadBalance, list []base.Invoker) func(int) {
 	}
 }
 
-// instancesOf returns the instances of an interface, tagged by colour for those who
-// ask for tags.
+// instancesOf returns the instances of an interface. For the interface "tagged", the tags contain
+// the colours.
 func instancesOf(iface string, n int) []base.Invoker {
 	list := make([]base.Invoker, n)
 	for i := range list {
@@ -69,14 +69,14 @@ func instancesOf(iface string, n int) []base.Invoker {
 	return list
 }
 
-// Names of our arms.
+// Names of the arms with the SDK.
 const (
 	onlyPick  = "**bluegreen**"
 	colorPick = "**colour, then bluegreen**"
 )
 
-// ownPicks returns the SDK's ways: the load balancer alone, and after the router has
-// found the colour of the call.
+// ownPicks returns the functions of the SDK: the load balancer alone, and the load balancer after
+// the router has selected the colour of the call.
 func ownPicks(ctx context.Context, t *testing.T, n int) []benchmarks.Arm {
 	t.Helper()
 	directory := common.NewURLWithOptions()
@@ -99,15 +99,15 @@ func ownPicks(ctx context.Context, t *testing.T, n int) []benchmarks.Arm {
 	}
 }
 
-// decided returns the invocation of a call of the request that ctx belongs to, as
-// the SDK's interceptor hands it on.
+// decided returns the invocation of a call in the request of ctx, as the SDK's interceptor passes
+// it on.
 func decided(ctx context.Context, list []base.Invoker) base.Invocation {
 	inv := invocation.NewRPCInvocation("Place", nil, nil)
 	cluster.GetClusterInterceptor("bluegreen").Invoke(ctx, list[0], inv)
 	return inv
 }
 
-// comparePicks compares ways to choose an instance.
+// comparePicks compares functions that select an instance.
 func comparePicks(ctx context.Context, t *testing.T, ways map[string]func([]base.Invoker) func(int)) {
 	sizes, rounds, least := []int{10, 100, 1000}, 9, 30.0
 	const random = constant.LoadBalanceKeyRandom
@@ -119,7 +119,7 @@ func comparePicks(ctx context.Context, t *testing.T, ways map[string]func([]base
 	for _, n := range sizes {
 		arms := ownPicks(ctx, t, n)
 		if n > 1000 {
-			names = []string{random} // the others take as long
+			names = []string{random} // the others take equally long
 		}
 		for _, name := range names {
 			iface := "plain"

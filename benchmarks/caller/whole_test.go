@@ -17,27 +17,27 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/benchmarks"
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/rpc"
 )
 
-// whole compares whole triple calls over loopback, to a provider without the SDK.
+// whole compares complete triple calls over the loopback interface to a provider without the SDK.
 type whole struct {
 	order *dubbotest.Node
 	arms  []*setting
 }
 
-// setting is a service of so many instances, called by so many at a time.
+// setting is a service with a number of instances.
 type setting struct {
 	n      int
 	traced bool
 	arms   []benchmarks.Arm // without the SDK, one at a time
 }
 
-// Prefixes of the interfaces that whole calls.
+// Prefixes of the interfaces for complete calls.
 var prefixes = []string{"w1", "w2", "sdkw"}
 
-// settings are the services. One is enough to see that everything works.
+// settings returns the services. A single one is enough to check that the test works.
 func settings() (all []*setting) {
 	if !benchmarks.InFull() {
 		return []*setting{{n: 100}}
@@ -48,7 +48,7 @@ func settings() (all []*setting) {
 	return all
 }
 
-// prefix tells references with and without OpenTelemetry apart.
+// prefix returns a different prefix for references with OpenTelemetry.
 func (s *setting) prefix(p string) string {
 	if s.traced {
 		return p + "t"
@@ -86,7 +86,7 @@ func newWhole(t *testing.T, order *dubbotest.Node) *whole {
 	return w
 }
 
-// atOnce makes the calls of an arm by so many callers.
+// atOnce returns an arm that distributes its calls over several concurrent callers.
 func atOnce(a benchmarks.Arm, callers int) benchmarks.Arm {
 	return benchmarks.Arm{Name: a.Name, Do: func(n int) {
 		var wg sync.WaitGroup
@@ -103,7 +103,7 @@ func atOnce(a benchmarks.Arm, callers int) benchmarks.Arm {
 	}}
 }
 
-// compare measures every setting. Both processes count.
+// compare measures every setting. The CPU time includes both processes.
 func (w *whole) compare(ctx context.Context, t *testing.T) {
 	meter := benchmarks.Meter{Rounds: 1, CPU: func() time.Duration { return benchmarks.CPU() + w.order.Usage().CPU }}
 	callers := []int{1}
@@ -117,10 +117,10 @@ func (w *whole) compare(ctx context.Context, t *testing.T) {
 	for _, s := range w.arms {
 		s.arms = append(s.arms, calls(ctx, t, balanced, s.refer(t, prefixes[2], client.WithLoadBalance(rpc.LoadBalancer))))
 		for _, k := range callers {
-			meter.Slice = max(20, time.Duration(3*k)) * time.Millisecond // some calls for each caller
+			meter.Slice = max(20, time.Duration(3*k)) * time.Millisecond // enough for several calls of each caller
 			side := meter.BySide(atOnce(s.arms[0], k), atOnce(s.arms[1], k), atOnce(s.arms[2], k))
-			// A connection of dubbo-go costs more now and then, for about a second, whoever
-			// has it: a comparison that one of the arms has spent like that is made anew.
+			// From time to time, a connection of dubbo-go needs more CPU time for about a second,
+			// with and without the SDK. Repeat a comparison that this may have influenced.
 			for again := 0; benchmarks.InFull() && again < 2 && s.judge(side, k) != ""; again++ {
 				side = meter.BySide(atOnce(s.arms[0], k), atOnce(s.arms[1], k), atOnce(s.arms[2], k))
 			}
@@ -140,8 +140,9 @@ func (w *whole) compare(ctx context.Context, t *testing.T) {
 	benchmarks.Show(t, "calls", brief)
 }
 
-// judge says where a comparison is beyond what the documentation promises of whole
-// calls: no dearer than noise at one instance, cheaper at a hundred, half at a thousand.
+// judge returns an error text if a comparison exceeds the limits in the documentation for complete
+// calls: at most the noise with one instance, cheaper with a hundred, and half of the time with a
+// thousand.
 func (s *setting) judge(side *benchmarks.Side, callers int) string {
 	got, most := side.Ratio(balanced, plain), side.Ratio(again, plain).High+0.03
 	switch {

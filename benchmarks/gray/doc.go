@@ -1,3 +1,3 @@
-// Package gray compares what it costs to decide a request by a hundred entry rules
-// with what feature flags of the same rules cost elsewhere. It links no middleware.
+// Package gray compares the cost of a decision by a hundred entry rules with the cost of feature
+// flags with the same rules in other libraries. It links no middleware.
 package gray

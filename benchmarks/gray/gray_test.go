@@ -24,7 +24,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const rules = 100
 
-// name is whom a rule is for; only the last one is for ann.
+// name returns the user to which a rule applies. Only the last rule applies to ann.
 func name(rule int) string {
 	if rule == rules-1 {
 		return "ann"
@@ -32,8 +32,8 @@ func name(rule int) string {
 	return fmt.Sprintf("user-%d", rule)
 }
 
-// decide returns how many requests of ann are decided to go to the new code. All of an
-// evaluation is in it: the request is told of anew each time, as in a server.
+// decide evaluates a number of requests of ann and returns how many go to the new code. It includes
+// the complete evaluation: the attributes are set again for each request, as in a server.
 type decide func(requests int) (hits int)
 
 func bluegreen() decide {
@@ -122,8 +122,8 @@ func ofLaunchDarkly() decide {
 	}
 }
 
-// TestHundredRules: a decision costs no more than a flag with the same rules. The
-// ratios are taken round by round, and only judged with BLUEGREEN_BENCH=1.
+// TestHundredRules checks that a decision costs at most as much as a feature flag with the same
+// rules. It computes the ratios for each round, and checks them only with BLUEGREEN_BENCH=1.
 func TestHundredRules(t *testing.T) {
 	rounds, requests := 3, 200
 	judged := os.Getenv("BLUEGREEN_BENCH") == "1"

@@ -1,4 +1,4 @@
-// Package lanes compares what it costs to bring a request to its lane, among a hundred, with
-// the lane router of polaris-go. It is a module of its own: dubbo-go needs an older
-// polaris-go, which has no lanes.
+// Package lanes compares the cost of finding the lane of a request, among a hundred lanes, with the
+// lane router of polaris-go. It is in a separate module, because dubbo-go needs an older version of
+// polaris-go without lanes.
 package lanes

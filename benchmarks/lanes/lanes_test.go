@@ -35,7 +35,7 @@ const (
 	namespace = "default"
 )
 
-// user is whom a lane is for; only the last one is for ann.
+// user returns the user to which a lane applies. Only the last lane applies to ann.
 func user(lane int) string {
 	if lane == rules-1 {
 		return "ann"
@@ -43,8 +43,8 @@ func user(lane int) string {
 	return fmt.Sprintf("user-%d", lane)
 }
 
-// route sends requests of ann on their way and returns how many come to the last lane. All
-// of a request is in it: it is told of anew each time, as in a server.
+// route routes a number of requests of ann and returns how many reach the last lane. It includes
+// the complete evaluation: the attributes are set again for each request, as in a server.
 type route func(requests int) (hits int)
 
 func bluegreen() route {
@@ -76,7 +76,7 @@ func bluegreen() route {
 	}
 }
 
-// laneRules are the rules as polaris-go gets them.
+// laneRules contains the rules in the format of polaris-go.
 type laneRules struct {
 	model.ServiceRule
 
@@ -85,12 +85,12 @@ type laneRules struct {
 
 func (r laneRules) GetValue() any { return r.value }
 
-// silent is a log that wants nothing: polaris-go then says nothing on the way of a request.
+// silent is a disabled logger. It prevents log messages of polaris-go during a request.
 type silent struct{ log.Logger }
 
 func (silent) IsLevelEnabled(int) bool { return false }
 
-// header asks for a header.
+// header returns a condition for a header.
 func header(key, value string, how apimodel.MatchString_MatchStringType) *traffic_manage.SourceMatch {
 	return &traffic_manage.SourceMatch{
 		Type: traffic_manage.SourceMatch_HEADER, Key: key,
@@ -98,7 +98,7 @@ func header(key, value string, how apimodel.MatchString_MatchStringType) *traffi
 	}
 }
 
-// polarisLanes are the same lanes for polaris-go.
+// polarisLanes returns the same lanes for polaris-go.
 func polarisLanes(t testing.TB) laneRules {
 	t.Helper()
 	gateway, err := anypb.New(&traffic_manage.ServiceSelector{Namespace: namespace, Service: "gateway"})
@@ -120,8 +120,8 @@ func polarisLanes(t testing.TB) laneRules {
 	return laneRules{value: &pb.LaneWrapper{LaneGroups: []*traffic_manage.LaneGroup{group}}}
 }
 
-// polaris is the lane router of polaris-go, with an instance in the last lane and one
-// in none.
+// polaris returns the lane router of polaris-go, with one instance in the last lane and one without
+// a lane.
 func polaris(t testing.TB) route {
 	t.Helper()
 	log.SetRouteLogger(silent{})
@@ -158,8 +158,8 @@ func polaris(t testing.TB) route {
 	}
 }
 
-// TestHundredLanes: a request comes to the last of a hundred lanes in a fiftieth of the time
-// that the lane router of polaris-go takes for the same ones, at most.
+// TestHundredLanes checks that a request finds the last of a hundred lanes in at most a fiftieth of
+// the time that the lane router of polaris-go needs for the same lanes.
 func TestHundredLanes(t *testing.T) {
 	ours := bluegreen()
 	if n := testing.AllocsPerRun(10, func() { ours(10) }); n != 0 {
@@ -173,7 +173,7 @@ func TestHundredLanes(t *testing.T) {
 		name string
 		run  route
 		n    int
-		took float64 // nanoseconds for a request, in this round
+		took float64 // nanoseconds per request in this round
 	}{{name: "bluegreen", run: ours, n: 100 * requests}, {name: "polaris-go", run: polaris(t), n: requests}}
 	var times []float64
 	for round := range rounds {

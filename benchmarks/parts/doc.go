@@ -1,4 +1,4 @@
-// Package parts measures parts of a request's way by themselves: picking an instance,
-// carrying decisions, taking new rules and new lists. Other frameworks are linked only
-// with the build tag rivals, so that nobody has to build them to test the rest.
+// Package parts measures individual steps of a request: the selection of an instance, the transport
+// of decisions, and changes of rules and lists. Other frameworks are linked only with the build tag
+// rivals, so that the other tests do not need them.
 package parts

@@ -17,13 +17,13 @@ import (
 	"github.com/go-kratos/kratos/v2/selector/wrr"
 
 	"github.com/bluegreen-go/bluegreen/benchmarks"
-	"github.com/bluegreen-go/bluegreen/internal/balance"
+	"github.com/bluegreen-go/bluegreen/internal/routing/balance"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const ours, alias = "**bluegreen**, colour and pick", "Kitex, alias method"
 
-// kitex returns the way of a pick with one of Kitex' balancers.
+// kitex returns a function that selects instances with one of Kitex' load balancers.
 func kitex(b loadbalance.Loadbalancer, n int) func(int) {
 	result := discovery.Result{Cacheable: true, CacheKey: "order"}
 	for i := range n {
@@ -37,7 +37,7 @@ func kitex(b loadbalance.Loadbalancer, n int) func(int) {
 	}
 }
 
-// byColor is how Kratos takes the instances of one colour: a filter over all.
+// byColor selects the instances of one colour as Kratos does: with a filter over all instances.
 func byColor(_ context.Context, nodes []selector.Node) []selector.Node {
 	left := make([]selector.Node, 0, len(nodes))
 	for _, n := range nodes {
@@ -65,9 +65,9 @@ func kratos(s selector.Selector, n int, opts ...selector.SelectOption) func(int)
 	}
 }
 
-// bluegreen finds the colour that a request carries, and picks within it.
+// bluegreen determines the colour of a request and selects one of its instances.
 func bluegreen(t *testing.T, n int) func(int) {
-	e, known := newEstate(t, 1), map[**instance]*balance.List{}
+	e, known := newCallerState(t, 1), map[**instance]*balance.List{}
 	v := lists(instances(n), func(list []*instance, weighed *balance.List) { known[&list[0]] = weighed })
 	return func(n int) {
 		for range n {

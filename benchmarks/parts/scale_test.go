@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/benchmarks"
-	"github.com/bluegreen-go/bluegreen/internal/balance"
-	"github.com/bluegreen-go/bluegreen/internal/view"
+	"github.com/bluegreen-go/bluegreen/internal/routing/balance"
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// heap returns the bytes that are in use.
+// heap returns the number of heap bytes in use.
 func heap() uint64 {
 	runtime.GC()
 	var m runtime.MemStats
@@ -23,8 +23,8 @@ func heap() uint64 {
 	return m.HeapAlloc
 }
 
-// TestMemory measures what a caller keeps of a thousand channels, and of a thousand
-// services with a thousand instances each, the instances themselves not counted.
+// TestMemory measures the memory of a caller for a thousand channels, and for a thousand services
+// with a thousand instances each, without the instances themselves.
 func TestMemory(t *testing.T) {
 	services := 20
 	if benchmarks.InFull() {
@@ -56,13 +56,13 @@ func TestMemory(t *testing.T) {
 	runtime.KeepAlive(weighed)
 }
 
-// TestChanges measures how many changes a caller can follow.
+// TestChanges measures how many changes per second a caller can follow.
 func TestChanges(t *testing.T) {
 	rounds := 5
 	if benchmarks.InFull() {
 		rounds = 31
 	}
-	e, all := newEstate(t, 1), channels(1000)
+	e, all := newCallerState(t, 1), channels(1000)
 	service := instances(1000)
 	v := lists(service, func([]*instance, *balance.List) {})
 	arms := []benchmarks.Arm{
@@ -85,7 +85,7 @@ func TestChanges(t *testing.T) {
 
 // threadCPU returns the CPU time of the calling thread.
 func threadCPU() time.Duration {
-	const thread = 1 // RUSAGE_THREAD of Linux
+	const thread = 1 // RUSAGE_THREAD on Linux
 	var r syscall.Rusage
 	if err := syscall.Getrusage(thread, &r); err != nil {
 		return benchmarks.CPU()
@@ -93,7 +93,7 @@ func threadCPU() time.Duration {
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }
 
-// snapshot is a list as readers find it.
+// snapshot is a list as readers use it.
 type snapshot struct {
 	view *view.View[*instance]
 	blue *balance.List
@@ -105,8 +105,8 @@ func take(all []*instance) *snapshot {
 	return s
 }
 
-// meanwhile runs do while something else is done a thousand times a second.
-func meanwhile(again, do func()) {
+// repeatDuring calls again a thousand times per second while do runs.
+func repeatDuring(again, do func()) {
 	var wg sync.WaitGroup
 	end := make(chan struct{})
 	wg.Go(func() {
@@ -126,15 +126,15 @@ func meanwhile(again, do func()) {
 	wg.Wait()
 }
 
-// TestReadersAreNotSlowed measures picks while the list is replaced a thousand times
-// a second. Beside it the same work is done for a list that nobody reads: two cores
-// of a processor share much, whatever they do.
+// TestReadersAreNotSlowed measures selections while the list is replaced a thousand times per
+// second. For comparison, it measures them while an unused list is replaced, because two cores of a
+// processor always influence each other.
 func TestReadersAreNotSlowed(t *testing.T) {
 	rounds, limit := 11, 1.5
 	if benchmarks.InFull() {
 		rounds, limit = 61, 1.05
 	}
-	e, service := newEstate(t, 1), instances(1000)
+	e, service := newCallerState(t, 1), instances(1000)
 	var now, other atomic.Pointer[snapshot]
 	now.Store(take(service))
 	pick := func(n int) {
@@ -149,8 +149,8 @@ func TestReadersAreNotSlowed(t *testing.T) {
 	defer runtime.UnlockOSThread()
 	arms := []benchmarks.Arm{
 		{Name: quiet, Do: pick},
-		{Name: elsewhere, Do: func(n int) { meanwhile(func() { other.Store(take(service)) }, func() { pick(n) }) }},
-		{Name: changing, Do: func(n int) { meanwhile(func() { now.Store(take(service)) }, func() { pick(n) }) }},
+		{Name: elsewhere, Do: func(n int) { repeatDuring(func() { other.Store(take(service)) }, func() { pick(n) }) }},
+		{Name: changing, Do: func(n int) { repeatDuring(func() { now.Store(take(service)) }, func() { pick(n) }) }},
 	}
 	s := benchmarks.Meter{Rounds: rounds, Slice: 5 * time.Millisecond, CPU: threadCPU}.BySide(arms...)
 	if got := s.Ratio(changing, elsewhere); got.Low > limit {

@@ -23,8 +23,8 @@ const (
 	otelInject = "baggage: inject"
 )
 
-// TestTextBesideBaggage compares what it takes to carry the same text under the SDK's
-// own key and in OpenTelemetry's baggage, which has nothing else to carry.
+// TestTextBesideBaggage compares the cost of sending the same text under the SDK's own key and in
+// OpenTelemetry's baggage, which contains no other entries.
 func TestTextBesideBaggage(t *testing.T) {
 	rounds := 9
 	if benchmarks.InFull() {
@@ -46,7 +46,7 @@ func TestTextBesideBaggage(t *testing.T) {
 		}
 		least := 8.0
 		if n > 4 {
-			least = 4 // each decision takes as long in both; only what baggage costs besides is saved
+			least = 4 // each decision costs the same in both; only the overhead of the baggage is saved
 		}
 		if got := s.Ratio(otelRead, ownRead); got.High < least {
 			t.Errorf("%d channels: extracting baggage takes %v times as long as reading our text, want at least %.0f", n, got, least)
@@ -87,10 +87,10 @@ func ways(t *testing.T, text, last string) []benchmarks.Arm {
 	}
 }
 
-// received returns the context of a request that came with the text.
+// received returns the context of a request that was received with the text.
 func received(t *testing.T, text string) context.Context {
 	t.Helper()
-	ctx, trail := tracing.New(newEstate(t, 1).client).Receive(t.Context(), text, true)
+	ctx, trail := tracing.New(newCallerState(t, 1).client).Receive(t.Context(), text, true)
 	if !strings.Contains(trail.Text(), "channel-00:b:17") {
 		t.Fatalf("%q was not accepted: %q", text, trail.Text())
 	}

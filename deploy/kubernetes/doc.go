@@ -1,3 +1,3 @@
-// Package kubernetes holds no code: its tests check the manifests of this folder
-// and of ../edge with the rules of the API server itself.
+// Package kubernetes contains only tests. They check the manifests in this directory and in ../edge
+// with the validation rules of the API server.
 package kubernetes

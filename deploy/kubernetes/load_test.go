@@ -36,14 +36,14 @@ import (
 	policyvalidation "k8s.io/kubernetes/pkg/apis/policy/validation"
 )
 
-// object is one document of a manifest, as the API server would take it.
+// object is one document of a manifest, as the API server would receive it.
 type object struct {
 	file string
 	runtime.Object
 }
 
-// load reads all manifests: strictly (unknown and doubled fields are errors), with
-// the API server's defaults.
+// load reads all manifests and sets the defaults of the API server. Unknown and duplicate fields
+// are errors.
 func load(t *testing.T) (all []object) {
 	t.Helper()
 	files, err := filepath.Glob("*.yaml")
@@ -52,7 +52,7 @@ func load(t *testing.T) (all []object) {
 	}
 	for _, file := range append(files, filepath.Join("..", "edge", "ingress.yaml")) {
 		if file == "kustomization.yaml" {
-			continue // is for kubectl, not for the server
+			continue // only kubectl uses it
 		}
 		raw, err := os.ReadFile(file)
 		if err != nil {
@@ -88,7 +88,7 @@ func decode(t *testing.T, file string, raw []byte) (all []runtime.Object) {
 	}
 }
 
-// validate checks an object as the API server does at its creation.
+// validate checks an object as the API server does when it is created.
 func validate(o runtime.Object) (field.ErrorList, error) {
 	group := o.GetObjectKind().GroupVersionKind().Group
 	internal, err := legacyscheme.Scheme.ConvertToVersion(o, schema.GroupVersion{Group: group, Version: runtime.APIVersionInternal})
@@ -102,7 +102,7 @@ func validate(o runtime.Object) (field.ErrorList, error) {
 		return autoscalingvalidation.ValidateHorizontalPodAutoscaler(x, autoscalingvalidation.HorizontalPodAutoscalerSpecValidationOptions{MinReplicasLowerBound: 1}), nil
 	case *policy.PodDisruptionBudget:
 		return policyvalidation.ValidatePodDisruptionBudget(x, policyvalidation.PodDisruptionBudgetValidationOptions{}), nil
-	case *batch.Job: // as the server has added to it, which gives each job a label of its own
+	case *batch.Job: // with the label that the server adds to each job
 		if x.Spec.Selector == nil {
 			x.Spec.Selector = &metav1.LabelSelector{MatchLabels: x.Spec.Template.Labels}
 		}

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// The API server would take every manifest.
+// TestManifestsAreValid checks that the API server would accept every manifest.
 func TestManifestsAreValid(t *testing.T) {
 	all := load(t)
 	if len(all) < 13 {
@@ -33,8 +33,8 @@ func TestManifestsAreValid(t *testing.T) {
 	}
 }
 
-// The test above can fail: each of these is something that kubectl would take and
-// the server would not.
+// TestInvalidManifestsAreFound checks that TestManifestsAreValid can fail. kubectl accepts each of
+// these manifests, but the server refuses it.
 func TestInvalidManifestsAreFound(t *testing.T) {
 	raw, err := os.ReadFile("order-blue.yaml")
 	if err != nil {
@@ -65,7 +65,7 @@ func TestInvalidManifestsAreFound(t *testing.T) {
 	}
 }
 
-// The two halves of a service differ in nothing but the colour.
+// TestColorsAreAlike checks that the manifests of a service differ only in the colour.
 func TestColorsAreAlike(t *testing.T) {
 	read := func(color, other string) string {
 		raw, err := os.ReadFile("order-" + color + ".yaml")
@@ -80,8 +80,8 @@ func TestColorsAreAlike(t *testing.T) {
 	}
 }
 
-// Each Deployment of a colour has an autoscaler and a budget of its own, and
-// neither touches the pods of the other colour.
+// TestEachColorStandsAlone checks that each Deployment of a colour has a separate autoscaler and
+// disruption budget, which do not affect the pods of the other colour.
 func TestEachColorStandsAlone(t *testing.T) {
 	all := load(t)
 	deployments := of[*appsv1.Deployment](all)
@@ -126,7 +126,7 @@ func selecting(t *testing.T, pods labels.Set, by *metav1.LabelSelector) int {
 	return 0
 }
 
-// What the SDK needs from a pod.
+// TestPodsSuitTheSDK checks the requirements of the SDK for a pod.
 func TestPodsSuitTheSDK(t *testing.T) {
 	for _, d := range of[*appsv1.Deployment](load(t)) {
 		t.Run(d.Name, func(t *testing.T) {
@@ -165,7 +165,7 @@ func TestPodsSuitTheSDK(t *testing.T) {
 	}
 }
 
-// writable reports whether a directory is on a volume that the pod may write to.
+// writable reports whether a directory is on a volume to which the pod can write.
 func writable(pod corev1.PodSpec, c corev1.Container, dir string) bool {
 	for _, m := range c.VolumeMounts {
 		if dir != m.MountPath && !strings.HasPrefix(dir, m.MountPath+"/") {
@@ -180,7 +180,8 @@ func writable(pod corev1.PodSpec, c corev1.Container, dir string) bool {
 	return false
 }
 
-// The job's command line is one that bluegreen takes, and the job outlives its wait.
+// TestDrainJob checks that the command line of the job is valid, and that the job's deadline is
+// longer than the wait of the command.
 func TestDrainJob(t *testing.T) {
 	jobs := of[*batchv1.Job](load(t))
 	if len(jobs) != 1 {

@@ -9,6 +9,13 @@ channel=${1:?which channel?}
 shift
 kubectl get deployments --selector "channel=$channel" "$@" \
 	-o 'jsonpath={range .items[*]}{.metadata.labels.app}/{.metadata.labels.color}={.spec.replicas}{"\n"}{end}'
-# A process that is missed and whose pod is gone is dead.
+# A missed process whose pod is gone is dead, unless a node is unreachable: a pod that was
+# deleted by force may still run there. Then the script prints no pods, and bluegreen waits.
+ready=$(kubectl get nodes "$@" \
+	-o 'jsonpath={range .items[*]}{.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}') || ready=
+if [ -z "$ready" ] || printf '%s\n' "$ready" | grep -qvx True; then
+	echo "roster.sh: not all nodes are known to be ready; a missed process may still run: see that it has ended, then name it with --dead" >&2
+	exit
+fi
 kubectl get pods --selector "channel=$channel" "$@" \
 	-o 'jsonpath={range .items[*]}alive {.metadata.labels.app} {.metadata.name}{"\n"}{end}'

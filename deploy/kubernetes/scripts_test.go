@@ -15,13 +15,13 @@ import (
 	"k8s.io/client-go/util/jsonpath"
 )
 
-// run runs a script with a program of the given name in its path that notes how
-// it was called and what it was told, and exits with a code.
+// run runs a script with a fake program on its PATH. The fake program records its arguments and
+// input, and exits with the given code.
 func run(t *testing.T, env []string, fake, code, script string, args ...string) (called string, err error) {
 	t.Helper()
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
-	text := "#!/bin/sh\nfor a; do printf '<%s>' \"$a\"; done >>" + log + "\necho >>" + log + "\ncase $* in *--config*) cat >>" + log + " ;; esac\nexit " + code + "\n"
+	text := "#!/bin/sh\nfor a; do printf '<%s>' \"$a\"; done >>" + log + "\necho >>" + log + "\ncase $* in *--config*) cat >>" + log + " ;; *'get nodes'*) printf '%b' \"$NODES\" ;; esac\nexit " + code + "\n"
 	if err := os.WriteFile(filepath.Join(dir, fake), []byte(text), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -40,17 +40,21 @@ func published(state, blue, green string) []string {
 	}
 }
 
-// The roster's template prints lines that bluegreen --replicas-hook reads.
+// TestRoster checks that the template of the roster prints lines in the format of bluegreen
+// --replicas-hook.
 func TestRoster(t *testing.T) {
-	called, err := run(t, nil, "kubectl", "0", "./roster.sh", "checkout", "-n", "shop")
+	called, err := run(t, []string{`NODES=True\nTrue\n`}, "kubectl", "0", "./roster.sh", "checkout", "-n", "shop")
 	if err != nil || !strings.Contains(called, "<--selector><channel=checkout><-n><shop>") {
 		t.Fatalf("kubectl was called with %s, %v", called, err)
 	}
 	template := regexp.MustCompile(`<jsonpath=(.*)>`).FindAllStringSubmatch(called, -1)
-	if len(template) != 2 {
-		t.Fatalf("want two templates in %s", called)
+	if len(template) != 3 {
+		t.Fatalf("want three templates in %s", called)
 	}
-	if got, want := printed(t, template[1][1], podList(t)), "alive order order-blue-5d9f-x\n"; got != want {
+	if got, want := printed(t, template[1][1], nodeList("True", "Unknown")), "True\nUnknown\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got, want := printed(t, template[2][1], podList(t)), "alive order order-blue-5d9f-x\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	list := appsv1.DeploymentList{}
@@ -66,7 +70,28 @@ func TestRoster(t *testing.T) {
 	}
 }
 
-// podList is one pod of the manifests.
+// TestRosterWithUnreachableNodes covers pods that were deleted by force and may still run on an
+// unreachable node.
+func TestRosterWithUnreachableNodes(t *testing.T) {
+	for name, nodes := range map[string]string{"unreachable": `True\nUnknown\n`, "not ready": `False\n`, "not listed": ""} {
+		called, err := run(t, []string{"NODES=" + nodes}, "kubectl", "0", "./roster.sh", "checkout")
+		if err != nil || !strings.Contains(called, "<deployments>") || strings.Contains(called, "<pods>") {
+			t.Errorf("%s: kubectl was called with %s, %v; want deployments, but no pods", name, called, err)
+		}
+	}
+}
+
+// nodeList returns a node for each status of the condition Ready.
+func nodeList(ready ...corev1.ConditionStatus) (list corev1.NodeList) {
+	for _, status := range ready {
+		list.Items = append(list.Items, corev1.Node{Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{
+			{Type: corev1.NodeMemoryPressure, Status: corev1.ConditionFalse}, {Type: corev1.NodeReady, Status: status},
+		}}})
+	}
+	return list
+}
+
+// podList returns one pod of the manifests.
 func podList(t *testing.T) (list corev1.PodList) {
 	t.Helper()
 	for _, d := range of[*appsv1.Deployment](load(t)) {
@@ -79,7 +104,7 @@ func podList(t *testing.T) (list corev1.PodList) {
 	return list
 }
 
-// printed is what kubectl prints of objects by a template.
+// printed returns the output of kubectl for objects with a template.
 func printed(t *testing.T, template string, list any) string {
 	t.Helper()
 	raw, err := json.Marshal(list)
@@ -126,7 +151,7 @@ func TestNginx(t *testing.T) {
 	}
 }
 
-// A file that nginx refuses does not stay, and the script fails.
+// TestNginxRefuses checks that the script fails and restores the file if nginx refuses the new one.
 func TestNginxRefuses(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "bluegreen.conf")
 	if err := os.WriteFile(file, []byte("before"), 0o600); err != nil {
@@ -169,7 +194,7 @@ func TestAPISIX(t *testing.T) {
 	}
 }
 
-// The publish of another channel is none of theirs.
+// TestOtherChannels checks that the scripts ignore publishes of other channels.
 func TestOtherChannels(t *testing.T) {
 	for script, fake := range map[string]string{"nginx.sh": "nginx", "ingress.sh": "kubectl", "apisix.sh": "curl"} {
 		called, err := run(t, published("active", "1", "3"), fake, "0", "../edge/"+script, "money", filepath.Join(t.TempDir(), "x"))

@@ -11,6 +11,7 @@ route:
       group_by: [channel]
       group_wait: 0s
       group_interval: 1m
+      repeat_interval: 5m # the panel takes an alert for over that it has not got for 15m
       continue: true # people are told as well
 
 receivers:
@@ -18,6 +19,6 @@ receivers:
   - name: bluegreen
     webhook_configs:
       - url: http://127.0.0.1:8850/alerts
-        send_resolved: false
+        send_resolved: true # an alert that is over does not stop the next release
         http_config:
           authorization: {credentials_file: /etc/alertmanager/bluegreen.token}

@@ -1,5 +1,5 @@
 # Alerts about blue-green releases, for the metrics of docs/metrics.md. What to do
-# about each is in docs/alerts.md. Check and try them:
+# about each is in docs/troubleshooting.md. Check and try them:
 #
 #   promtool check rules bluegreen.rules.yaml
 #   promtool test rules bluegreen.test.yaml
@@ -13,7 +13,7 @@ groups:
         annotations:
           summary: Control cannot read Nacos, or is not scraped
           description: Services go on with the rules that they have. Releases stand still.
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreennacosdown
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreennacosdown
       - alert: BluegreenUnreadable
         expr: bluegreen_channel_readable == 0 or bluegreen_reports_readable == 0
         for: 2m
@@ -21,14 +21,14 @@ groups:
         annotations:
           summary: '{{ with $labels.channel }}The documents of channel {{ . }}{{ else }}The reports of some processes{{ end }} cannot be read'
           description: Processes keep the last good rules; control cannot move the channel.
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreenunreadable
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenunreadable
       - alert: BluegreenCertificateRevoked
         expr: bluegreen_certificate_revoked == 1
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.color }} of channel {{ $labels.channel }} was certified as drained, and something has started on it'
           description: Do not restart its processes.
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreencertificaterevoked
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreencertificaterevoked
       - alert: BluegreenProcessNotFollowing
         expr: sum by (channel, kind) (bluegreen_channel_holds{kind!="short"}) > 0 and on (channel) bluegreen_channel_active == 1
         for: 5m
@@ -36,35 +36,35 @@ groups:
         annotations:
           summary: '{{ $value }} processes do not follow channel {{ $labels.channel }}: {{ $labels.kind }}'
           description: The release waits for them.
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreenprocessnotfollowing
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenprocessnotfollowing
       - alert: BluegreenProcessProblem
         expr: bluegreen_processes_with_problems > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} processes of {{ $labels.service }}/{{ $labels.color }} have a problem with the rules'
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreenprocessproblem
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenprocessproblem
       - alert: BluegreenReleaseAborted
         expr: bluegreen_release_status{status=~"aborting|aborted|failed"} == 1
         labels: {severity: critical}
         annotations:
           summary: 'The release of channel {{ $labels.channel }} is {{ $labels.status }}'
           description: It stays so until a person says what next.
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreenreleaseaborted
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenreleaseaborted
       - alert: BluegreenReleaseWaits
         expr: bluegreen_release_status{status=~"waiting|paused"} == 1
         for: 4h
         labels: {severity: info}
         annotations:
           summary: 'The release of channel {{ $labels.channel }} is {{ $labels.status }}, for hours'
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreenreleasewaits
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenreleasewaits
       - alert: BluegreenShareOff
         expr: abs(bluegreen_channel_share_measured_ratio - bluegreen_channel_share_wanted_ratio) > 0.1 and on (channel) bluegreen_channel_active == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.color }} of channel {{ $labels.channel }} gets another part of the requests than the rules say'
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreenshareoff
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenshareoff
       - alert: BluegreenTraceCrossing
         # A series that was not there ten minutes ago began with its first crossing.
         expr: >-
@@ -73,7 +73,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Requests have left their colour in channel {{ $labels.channel }}: {{ $labels.reason }}'
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreentracecrossing
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreentracecrossing
 
   - name: bluegreen-services # from the services themselves
     rules:
@@ -87,25 +87,33 @@ groups:
         annotations:
           summary: 'Calls have left their colour{{ with $labels.bluegreen_channel }} in channel {{ . }}{{ end }}: {{ $labels.bluegreen_reason }}'
           description: After an abort this is to be expected, for as long as its requests last.
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreencrossing
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreencrossing
       - alert: BluegreenRulesRefused
         expr: sum by (job) (increase(bluegreen_rule_updates_total{bluegreen_reason="refused"}[10m])) > 0
         labels: {severity: warning}
         annotations:
           summary: 'Processes of {{ $labels.job }} refuse a document of the rules'
           description: They follow the last good one.
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreenrulesrefused
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenrulesrefused
       - alert: BluegreenGroupUnattended
         expr: max by (bluegreen_mq_group) (bluegreen_mq_unattended) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: 'Messages wait in consumer group {{ $labels.bluegreen_mq_group }}, which nobody runs'
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreengroupunattended
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreengroupunattended
+      - alert: BluegreenGroupUnreadable
+        expr: max by (bluegreen_mq_group) (bluegreen_mq_unreadable) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The broker does not say what waits in consumer group {{ $labels.bluegreen_mq_group }}'
+          description: Until it does, BluegreenGroupUnattended cannot fire for this group.
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreengroupunreadable
       - alert: BluegreenJobStuck
         expr: max by (bluegreen_job_name, bluegreen_job_state) (bluegreen_job_status{bluegreen_job_state=~"overdue|fenced"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'Job {{ $labels.bluegreen_job_name }} is {{ $labels.bluegreen_job_state }} in some process'
-          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/alerts.md#bluegreenjobstuck
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenjobstuck

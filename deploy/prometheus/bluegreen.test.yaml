@@ -98,6 +98,7 @@ tests:
       - {series: 'bluegreen_mq_unattended{job="order",instance="a",bluegreen_mq_group="stock__blue"}', values: '0x9 1x20'}
       - {series: 'bluegreen_mq_unattended{job="order",instance="b",bluegreen_mq_group="stock__blue"}', values: '0x9 1x20'}
       - {series: 'bluegreen_mq_unattended{job="order",instance="b",bluegreen_mq_group="stock"}', values: '0x30'}
+      - {series: 'bluegreen_mq_unreadable{job="order",instance="a",bluegreen_mq_group="bills"}', values: '0x9 1x20'}
       - {series: 'bluegreen_job_status{job="order",bluegreen_job_name="settle",bluegreen_job_state="fenced"}', values: '0x9 1x20'}
       - {series: 'bluegreen_job_status{job="order",bluegreen_job_name="bill",bluegreen_job_state="active"}', values: '1x30'}
     promql_expr_test:
@@ -107,4 +108,5 @@ tests:
         exp_samples:
           - {labels: '{alertname="BluegreenRulesRefused",job="order"}', value: 1}
           - {labels: '{alertname="BluegreenGroupUnattended",bluegreen_mq_group="stock__blue"}', value: 1}
+          - {labels: '{alertname="BluegreenGroupUnreadable",bluegreen_mq_group="bills"}', value: 1}
           - {labels: '{alertname="BluegreenJobStuck",bluegreen_job_name="settle",bluegreen_job_state="fenced"}', value: 1}

@@ -1,4 +1,4 @@
-// Package prometheus holds no code: its tests check the alert rules of this folder
-// and the dashboard of ../grafana with the engine of Prometheus itself. It has a
-// module of its own, since nothing else needs that.
+// Package prometheus contains only tests. They check the alert rules in this directory and the
+// dashboard in ../grafana with the engine of Prometheus. The package is in a separate module,
+// because no other package needs this dependency.
 package prometheus

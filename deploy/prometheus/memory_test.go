@@ -14,8 +14,8 @@ import (
 	"github.com/prometheus/prometheus/util/annotations"
 )
 
-// memory is a storage of few series: the engine needs no more, and the real one
-// takes minutes to compile.
+// memory is a storage for a few series. The engine needs no more, and the real storage takes
+// minutes to compile.
 type memory struct {
 	series map[uint64]*series // by the hash of their labels
 }
@@ -25,7 +25,7 @@ type series struct {
 	samples []chunks.Sample
 }
 
-// sample is a number at a time in milliseconds.
+// sample is a value with its time in milliseconds.
 type sample struct {
 	t int64
 	f float64

@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// documented returns the labels of each metric of docs/metrics.md, which the code is
-// held to, by its name in Prometheus.
+// documented returns the labels of each metric in docs/metrics.md, by the metric's name in
+// Prometheus. Other tests compare this page with the code.
 func documented(t *testing.T) map[string][]string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/metrics.md")
@@ -22,7 +22,7 @@ func documented(t *testing.T) map[string][]string {
 	all := map[string][]string{}
 	for _, row := range regexp.MustCompile("(?m)^\\| `(bluegreen[^`]+)` \\| (\\w+) \\| (?:(\\{\\w+\\}) \\| )?([^|]*)\\|").FindAllStringSubmatch(string(text), -1) {
 		name, kind, unit := row[1], row[2], row[3]
-		if kind == "counter" && unit != "" { // of OpenTelemetry
+		if kind == "counter" && unit != "" { // an OpenTelemetry counter
 			name += "_total"
 		}
 		names := []string{"job", "instance"}
@@ -42,8 +42,7 @@ func documented(t *testing.T) map[string][]string {
 
 func underscored(s string) string { return strings.ReplaceAll(s, ".", "_") }
 
-// check parses an expression and looks up its metrics, and the labels by which they
-// are chosen.
+// check parses an expression and checks that its metrics and label matchers exist.
 func check(t *testing.T, where, expr string, known map[string][]string) {
 	t.Helper()
 	parsed, err := parser.ParseExpr(expr)
@@ -91,7 +90,7 @@ func (p *panel) overlaps(o *panel) bool {
 	return a.X < b.X+b.W && b.X < a.X+a.W && a.Y < b.Y+b.H && b.Y < a.Y+a.H
 }
 
-// variables of Grafana have a value before Prometheus sees them.
+// variables replaces Grafana's variables with values, as Grafana does before it sends a query.
 var variables = strings.NewReplacer("$__rate_interval", "1m", "$channel", "checkout")
 
 func TestDashboard(t *testing.T) {

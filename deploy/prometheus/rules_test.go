@@ -40,9 +40,9 @@ func rules(t *testing.T) (all []rulefmt.Rule) {
 	return all
 }
 
-// Each alert has a section in the runbook, and each section an alert.
+// TestRunbook checks that each alert has a section in the runbook and each section an alert.
 func TestRunbook(t *testing.T) {
-	text, err := os.ReadFile("../../docs/alerts.md")
+	text, err := os.ReadFile("../../docs/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,11 +53,11 @@ func TestRunbook(t *testing.T) {
 	for _, r := range rules(t) {
 		at := slices.Index(sections, r.Alert)
 		if at < 0 {
-			t.Errorf("docs/alerts.md says nothing of %s", r.Alert)
+			t.Errorf("docs/troubleshooting.md says nothing of %s", r.Alert)
 			continue
 		}
 		sections = slices.Delete(sections, at, at+1)
-		if url := r.Annotations["runbook_url"]; !strings.HasSuffix(url, "/docs/alerts.md#"+strings.ToLower(r.Alert)) {
+		if url := r.Annotations["runbook_url"]; !strings.HasSuffix(url, "/docs/troubleshooting.md#"+strings.ToLower(r.Alert)) {
 			t.Errorf("%s: runbook_url %q leads elsewhere", r.Alert, url)
 		}
 		if r.Annotations["summary"] == "" || r.Labels["severity"] == "" {
@@ -65,12 +65,12 @@ func TestRunbook(t *testing.T) {
 		}
 	}
 	if len(sections) > 0 {
-		t.Errorf("docs/alerts.md: there is no alert %v", sections)
+		t.Errorf("docs/troubleshooting.md: there is no alert %v", sections)
 	}
 }
 
-// scenario is a test in the file that promtool runs as well; what else promtool
-// knows is refused here.
+// scenario is a test in the file format of promtool. Fields that this package does not support are
+// errors.
 type scenario struct {
 	Name     string         `yaml:"name"`
 	Interval model.Duration `yaml:"interval"`
@@ -163,8 +163,8 @@ func (s *scenario) load(t *testing.T, m *memory) {
 	}
 }
 
-// evaluate does what Prometheus does with alerting rules: it writes the series
-// ALERTS, pending until a rule has held for its time.
+// evaluate evaluates alerting rules as Prometheus does. It writes the series ALERTS, which are
+// pending until a rule has been true for its duration.
 func evaluate(t *testing.T, engine *promql.Engine, m *memory, all []rulefmt.Rule, every, end time.Duration) {
 	t.Helper()
 	since, last := map[string]time.Duration{}, map[string]labels.Labels{}

@@ -1,10 +1,10 @@
-// Command gray lets new code in by people instead of by chance: first a tester with a pass, then ring after ring of
-// tenants, until a fault takes everybody out again.
+// Command gray releases new code to selected users: first to a tester with a pass, and then to one
+// ring of tenants after the other. At the end a fault moves all users back to the old code.
 //
 //	go run ./examples/gray
 //
-// It ends by itself within seconds, and exits with 0 if everybody came to where he should. To have nothing to start
-// first, the rules are in memory and the services are HTTP handlers of this process.
+// It ends within seconds. The exit code is 0 if every request reached the expected colour. No
+// server is needed: the rules are in memory, and the services are HTTP handlers in this process.
 package main
 
 import (
@@ -22,7 +22,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The rules of the release, as bluegreen gray set takes them from a file.
+// The rules of the release, in the format of bluegreen gray set.
 const rules = `
 key: x-tenant                # tells the tenants apart
 attributes: [x-tenant, x-user, x-app-version]
@@ -70,7 +70,7 @@ type demo struct {
 	store *store.Store
 }
 
-// begin takes blue out for the new code and brings it back without a share.
+// begin drains blue for the new code and then opens it without a share.
 func (d *demo) begin() error {
 	gray, err := store.ParseGray(rules)
 	if err != nil {
@@ -94,7 +94,7 @@ func (d *demo) begin() error {
 	return d.expect("blue has the new code and no share", map[string]sdk.Color{"own": sdk.Green, "friend": sdk.Green, "4711": sdk.Green})
 }
 
-// tester lets ann try the new code before anybody else.
+// tester lets ann use the new code before all other users.
 func (d *demo) tester() error {
 	public, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -111,7 +111,7 @@ func (d *demo) tester() error {
 	)
 }
 
-// rings opens the rings of tenants.
+// rings opens the rings of tenants one after the other.
 func (d *demo) rings() error {
 	for _, step := range []struct {
 		share int
@@ -132,7 +132,8 @@ func (d *demo) rings() error {
 	return errors.Join(err, d.expect("own has an old app", map[string]sdk.Color{"own": sdk.Green}, "X-App-Version", "2.2.9"))
 }
 
-// fault takes everybody out by one publish, for as long as no person says otherwise.
+// fault moves all users back with one publish. Blue gets no share until an operator allows it
+// again.
 func (d *demo) fault() error {
 	if _, err := d.store.Zero(d.ctx, channel, sdk.Blue, "too many errors"); err != nil {
 		return err
@@ -149,7 +150,7 @@ func (d *demo) fault() error {
 	return nil
 }
 
-// expect sends a request of each tenant and compares who has answered.
+// expect sends a request for each tenant and compares the colours that have answered.
 func (d *demo) expect(when string, want map[string]sdk.Color, header ...string) error {
 	_, _ = fmt.Fprintf(d.out, "\n%s\n", when)
 	var errs []error

@@ -9,7 +9,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// TestRun plays the whole demonstration, which judges itself.
+// TestRun runs the demonstration, which checks its own results.
 func TestRun(t *testing.T) {
 	var out strings.Builder
 	err := run(t.Context(), &out)

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -17,11 +18,11 @@ import (
 
 const channel = "checkout"
 
-// shop is a gateway in front of one service, order, with a process for each colour.
+// shop contains a gateway and one service, order, with a process for each colour.
 type shop struct {
-	clients []*sdk.Client
-	orders  [sdk.Green + 1]*httptest.Server // by colour
-	edge    *httptest.Server
+	apps   []*bluegreen.App
+	orders [sdk.Green + 1]*httptest.Server // by colour
+	edge   *httptest.Server
 }
 
 func open(memory *store.Memory) (*shop, error) {
@@ -43,17 +44,16 @@ func open(memory *store.Memory) (*shop, error) {
 }
 
 func (s *shop) start(memory *store.Memory, id sdk.Identity) (*tracing.Tracer, error) {
-	client, err := sdk.NewClient(id, memory, sdk.WithReporter(memory.Reporter()), sdk.WithLastGoodFile(""),
-		sdk.WithLogger(slog.New(slog.DiscardHandler)))
+	app, err := bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithSource(memory),
+		bluegreen.WithClient(sdk.WithReporter(memory.Reporter()), sdk.WithLogger(slog.New(slog.DiscardHandler))))
 	if err != nil {
 		return nil, err
 	}
-	s.clients = append(s.clients, client)
-	return tracing.New(client), nil
+	s.apps = append(s.apps, app)
+	return app.Tracer(), nil
 }
 
-// gateway calls the colour that the request was decided for; with dubbo-go, package rpc
-// does this.
+// gateway calls the colour that was decided for the request. With dubbo-go, package rpc does this.
 func (s *shop) gateway(tracer *tracing.Tracer) http.Handler {
 	client := &http.Client{Transport: tracer.Transport(http.DefaultTransport)}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -76,7 +76,8 @@ func (s *shop) gateway(tracer *tracing.Tracer) http.Handler {
 	})
 }
 
-// ask sends a request of a tenant, and says who has answered it and why he did.
+// ask sends a request of a tenant. It returns the colour that has answered, and the reason for this
+// decision.
 func (s *shop) ask(ctx context.Context, tenant string, header ...string) (color, why string, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.edge.URL, nil)
 	if err != nil {
@@ -104,8 +105,8 @@ func (s *shop) close() error {
 		}
 	}
 	var errs []error
-	for _, c := range s.clients {
-		errs = append(errs, c.Shutdown(context.Background()))
+	for _, a := range s.apps {
+		errs = append(errs, a.Stop())
 	}
 	return errors.Join(errs...)
 }

@@ -1,24 +1,23 @@
-// Command http-entry is an HTTP entry point: the middleware decides which colour a request belongs to, and the client
-// transport hands the decision on to the next service.
+// Command http-entry is an HTTP entry point. The middleware decides the colour of each request, and
+// the client transport sends the decision to the next service.
 //
-//	go run ./examples/http-entry        # and do what it prints
+//	go run ./examples/http-entry        # and run the commands that it prints
 //
-// To have nothing to start first, the rules are in memory: a fifth of the users goes to blue, testers always do. A
-// program takes them from Nacos, with nacos.Start in place of sdk.NewClient.
+// No server is needed, because the rules are in memory: a fifth of the users goes to blue, and
+// testers always do. A real program reads the rules from Nacos: it omits WithSource and has
+// BLUE_GREEN_NACOS_ADDR in its environment.
 package main
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"os"
-	"os/signal"
-	"syscall"
+	"time"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -30,48 +29,43 @@ func main() {
 	}
 }
 
-func run() (err error) {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
+func run() error {
 	source, err := sdk.NewMemorySource(&sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 1, WhenEmpty: sdk.UseOther, Services: []string{"order"},
-		Requires: []string{"entry-rules"}, // of whoever reads these rules
+		Requires: []string{"entry-rules"}, // only processes with this feature may follow these rules
 		State:    sdk.Active, Share: sdk.PerColor[int]{Blue: 20, Green: 80}, Stage: sdk.Both(sdk.Full),
-		Key:   "x-user", // the same user always comes to the same colour
+		Key:   "x-user", // the same user always gets the same colour
 		Entry: []sdk.EntryRule{{Name: "testers", Color: sdk.Blue, When: []sdk.Condition{{Attribute: "x-user", Prefix: "test-"}}}},
 	})
 	if err != nil {
 		return err
 	}
-	client, err := sdk.NewClient(sdk.Identity{Service: "gateway"}, source, sdk.WithLastGoodFile(""))
+	app, err := bluegreen.Start("gateway", bluegreen.WithSource(source))
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, client.Shutdown(context.WithoutCancel(ctx))) }()
-	tracer := tracing.New(client)
 
-	// The next service believes what comes from the gateway, and tells what holds there.
-	inner := httptest.NewServer(tracer.Middleware(tracing.WithTrust())(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	// The next service trusts the decisions of the gateway, and prints them.
+	inner := httptest.NewServer(app.Tracer().Middleware(tracing.WithTrust())(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for _, d := range tracing.FromContext(r.Context()).Decisions() {
 			_, _ = fmt.Fprintf(w, "channel %s: %s (%s)\n", d.Channel, d.Color, d.Reason)
 		}
 	})))
 	defer inner.Close()
 
-	// The edge drops what strangers claim, decides, and calls on with the decision.
+	// The entry point ignores decisions in requests from outside, decides itself, and forwards its
+	// decision.
 	next, err := url.Parse(inner.URL)
 	if err != nil {
 		return err
 	}
 	proxy := &httputil.ReverseProxy{
 		Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(next) },
-		Transport: tracer.Transport(http.DefaultTransport),
+		Transport: app.Transport(nil),
 	}
-	edge := httptest.NewServer(tracer.Middleware()(proxy))
-	defer edge.Close()
+	edge := &http.Server{Addr: "127.0.0.1:8080", Handler: proxy, ReadHeaderTimeout: 5 * time.Second}
 	for _, flags := range []string{"", "-H 'x-user: 4711' ", "-H 'x-user: test-anna' ", "-H 'bluegreen: #1~checkout:b:1' "} {
-		fmt.Printf("curl %s%s\n", flags, edge.URL)
+		fmt.Printf("curl %shttp://%s\n", flags, edge.Addr)
 	}
-	<-ctx.Done()
-	return nil
+	return app.ListenAndServe(edge)
 }

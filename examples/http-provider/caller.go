@@ -9,15 +9,15 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/pick"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// caller calls the service by its name, from several goroutines at a time.
+// caller calls the service by name, from several goroutines at the same time.
 type caller struct {
-	client *sdk.Client
+	app    *bluegreen.App
 	naming closer
 	http   *http.Client
 
@@ -31,7 +31,7 @@ type caller struct {
 
 func newCaller(at place) (c *caller, err error) {
 	c = &caller{end: make(chan struct{})}
-	if c.client, err = at.follow(sdk.Identity{Service: "gateway"}); err != nil {
+	if c.app, err = at.start(sdk.Identity{Service: "gateway"}); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -44,7 +44,7 @@ func newCaller(at place) (c *caller, err error) {
 		return nil, err
 	}
 	c.naming = naming
-	stock, err := pick.Open(tracing.New(c.client), registry.Decorate(naming, c.client), "", service)
+	stock, err := pick.Open(c.app.Tracer(), registry.Decorate(naming, c.app.Client()), "", service)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func newCaller(at place) (c *caller, err error) {
 	return c, nil
 }
 
-// load calls until stopLoad; each call is a request of its own.
+// load sends calls until stopLoad. Each call belongs to a separate request.
 func (c *caller) load() {
 	for range 4 {
 		c.wg.Go(func() {
@@ -107,9 +107,7 @@ func (c *caller) firstError() error {
 }
 
 func (c *caller) close(err *error) {
-	ctx, cancel := context.WithTimeout(context.Background(), stopLimit)
-	defer cancel()
-	*err = errors.Join(*err, c.client.Shutdown(ctx))
+	*err = errors.Join(*err, c.app.Stop())
 	if c.http != nil {
 		c.http.CloseIdleConnections()
 	}

@@ -1,11 +1,11 @@
-// Command http-provider is an HTTP service that registers in Nacos by hand, without dubbo-go, and takes part in
-// blue-green releases all the same. It shows a drain and a return under load, and exits 0 only if no request failed and
-// the drained half was asked for nothing:
+// Command http-provider is an HTTP service that registers in Nacos itself, without dubbo-go, and
+// takes part in blue-green releases. The demonstration drains one colour and opens it again under
+// load. The exit code is 0 only if no request failed and the drained colour got none:
 //
 //	go run ./examples/http-provider
 //
-// server.go is what such a service needs, caller.go what those need who call it. The rest is the demonstration: a Nacos
-// in this process, two servers, one caller, and the operator.
+// server.go is the code for such a service, caller.go the code for its callers. The other files are
+// the demonstration: a Nacos in this process, two servers, one caller, and the operator.
 package main
 
 import (
@@ -29,8 +29,8 @@ const (
 
 // Limits of the demonstration.
 const (
-	silence   = time.Second      // how long the drained half is watched
-	patience  = 30 * time.Second // for what should come at once
+	silence   = time.Second      // how long the drained colour is observed
+	patience  = 30 * time.Second // for steps that should take less than a second
 	runLimit  = 2 * time.Minute
 	stopLimit = 20 * time.Second
 )
@@ -81,7 +81,7 @@ func run(ctx context.Context, out io.Writer) (err error) {
 	return play(ctx, out, operator, servers, caller)
 }
 
-// play is a release without new code: blue is drained, watched, and taken back in.
+// play is a release without new code: it drains blue, observes it, and opens it again.
 func play(ctx context.Context, out io.Writer, operator *operator, servers sdk.PerColor[*server], caller *caller) error {
 	say := func(what string) {
 		_, _ = fmt.Fprintf(out, "%-26s answered by blue %5d, by green %5d, failed %d\n", what, servers.Blue.served(), servers.Green.served(), caller.failed())
@@ -120,7 +120,7 @@ func play(ctx context.Context, out io.Writer, operator *operator, servers sdk.Pe
 	return nil
 }
 
-// reached waits until each of the servers has answered once more.
+// reached waits until each of the servers has answered another request.
 func reached(ctx context.Context, servers ...*server) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

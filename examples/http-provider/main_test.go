@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-// TestRun plays the whole demonstration.
+// TestRun runs the demonstration and checks its output.
 func TestRun(t *testing.T) {
 	var out strings.Builder
 	if err := run(t.Context(), &out); err != nil {

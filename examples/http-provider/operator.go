@@ -14,37 +14,31 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// place is where everything is.
+// place contains the address of Nacos and a directory for files.
 type place struct {
 	servers constant.ServerConfig
 	address string
 	dir     string
 }
 
-// quiet leaves the output to the demonstration.
+// quiet discards the logs, so that only the output of the demonstration is visible.
 var quiet = slog.New(slog.DiscardHandler)
 
-func (p place) rules() (*nacos.Nacos, error) {
-	return nacos.Open(nacos.Config{Address: p.address, CacheDir: filepath.Join(p.dir, "rules"), LogDir: p.dir, Logger: quiet})
+func (p place) config() nacos.Config {
+	return nacos.Config{Address: p.address, CacheDir: filepath.Join(p.dir, "rules"), LogDir: p.dir, Logger: quiet}
 }
 
-// follow is the rules as a process sees them, and its report to control.
-func (p place) follow(id sdk.Identity) (*sdk.Client, error) {
-	n, err := p.rules()
-	if err != nil {
-		return nil, err
-	}
-	client, err := sdk.NewClient(id, n, sdk.WithReporter(n.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(quiet))
-	if err != nil {
-		return nil, err
-	}
-	client.OnShutdown(sdk.StopClients, "rules", n.Close)
-	return client, nil
+// start starts one of the processes with the SDK. A separate process needs no options: its colour
+// and the address of Nacos are in its environment.
+func (p place) start(id sdk.Identity) (*bluegreen.App, error) {
+	return bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithStopLimit(stopLimit),
+		bluegreen.WithNacos(p.config()), bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(quiet)))
 }
 
 func (p place) client() constant.ClientConfig {
@@ -53,23 +47,23 @@ func (p place) client() constant.ClientConfig {
 	}
 }
 
-// naming is the registry, as any program opens it.
+// naming returns a registry client, as in any program that uses Nacos.
 func (p place) naming() (naming_client.INamingClient, error) {
 	cfg := p.client()
 	return clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &cfg, ServerConfigs: []constant.ServerConfig{p.servers}})
 }
 
-// closer is a naming client that only its end is wanted of.
+// closer is a naming client that only needs to be closed.
 type closer interface{ CloseClient() }
 
-// operator releases the channel; `bluegreen close` and `bluegreen open` do the same.
+// operator releases the channel, as `bluegreen close` and `bluegreen open` do.
 type operator struct {
 	store *store.Store
 	nacos *nacos.Nacos
 }
 
 func newOperator(ctx context.Context, at place, out io.Writer) (*operator, error) {
-	n, err := at.rules()
+	n, err := nacos.Open(at.config())
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +76,7 @@ func newOperator(ctx context.Context, at place, out io.Writer) (*operator, error
 		}))}
 	_, err = o.store.Create(ctx, channel, []string{service})
 	if err == nil {
-		err = o.store.SetJitter(ctx, 0) // three processes write to the registry: no delay is needed
+		err = o.store.SetJitter(ctx, 0) // only three processes write to the registry, so no delay is needed
 	}
 	if err != nil {
 		return nil, errors.Join(err, o.close())
@@ -90,7 +84,7 @@ func newOperator(ctx context.Context, at place, out io.Writer) (*operator, error
 	return o, nil
 }
 
-// drainBlue starts a release and returns when blue may be restarted.
+// drainBlue starts a release and returns when blue can be restarted.
 func (o *operator) drainBlue(ctx context.Context) error {
 	if _, err := o.store.Activate(ctx, channel, sdk.Release{ID: "demo", Stable: sdk.Green}); err != nil {
 		return err
@@ -102,8 +96,7 @@ func (o *operator) drainBlue(ctx context.Context) error {
 	return err
 }
 
-// takeBlueIn lets blue serve again. A release goes on with Promote, and ends with
-// Finish.
+// takeBlueIn returns blue to service. A real release continues with Promote and ends with Finish.
 func (o *operator) takeBlueIn(ctx context.Context) error {
 	if _, err := o.store.Open(ctx, channel, sdk.Blue); err != nil {
 		return err

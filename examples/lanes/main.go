@@ -1,11 +1,12 @@
-// Command lanes has three services, cart, order and stock, and two features under test at the same time: f-1 changes the
-// cart, f-2 the order. Only what a feature changes is deployed for it; everything else is shared. It exits with 0 if each
-// request met the versions that it should have met, and if nothing was left of the lanes afterwards:
+// Command lanes shows two features that are tested at the same time. There are three services:
+// cart, order and stock. Feature f-1 changes the cart, and f-2 changes the order. Each feature
+// deploys only the service that it changes and shares all others. The exit code is 0 if each
+// request reached the expected versions and the lanes were removed completely:
 //
 //	go run ./examples/lanes
 //
-// The registry is an embedded Nacos, and what would be processes are HTTP servers of this one. service.go is what such a
-// service needs.
+// The registry is an embedded Nacos, and the services are HTTP servers in this process. service.go
+// is the code for such a service.
 package main
 
 import (
@@ -22,20 +23,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// header is where requests ask for a lane.
+// header is the HTTP header by which requests select a lane.
 const header = "x-lane"
 
-// gateway is where requests begin.
+// gateway is the service at which requests start.
 const gateway = "gateway"
 
-// chain is who calls whom.
+// chain lists the services in the order of their calls.
 var chain = []string{gateway, "cart", "order", "stock"}
 
 const (
 	runLimit  = 2 * time.Minute
-	patience  = 30 * time.Second // for what should come at once
+	patience  = 30 * time.Second // for steps that should take less than a second
 	stopLimit = 20 * time.Second
 )
 
@@ -81,7 +83,7 @@ type demo struct {
 	stops   []func(context.Context) error
 }
 
-// deploy starts a service in a lane; "" is the baseline.
+// deploy starts a service in a lane, or in the baseline if lane is "".
 func (d *demo) deploy(name, lane string) error {
 	s, err := startService(d.at, sdk.Identity{Service: name, Lane: lane})
 	if err == nil {
@@ -90,9 +92,9 @@ func (d *demo) deploy(name, lane string) error {
 	return err
 }
 
-// baseline starts what everybody uses.
+// baseline starts the shared services.
 func (d *demo) baseline() error {
-	rules, err := d.at.rules()
+	rules, err := nacos.Open(d.at.rules())
 	if err != nil {
 		return err
 	}
@@ -101,7 +103,7 @@ func (d *demo) baseline() error {
 	if err := errors.Join(d.store.SetJitter(d.ctx, 0), d.store.SetLaneHeader(d.ctx, header)); err != nil {
 		return err
 	}
-	for _, name := range slices.Backward(chain) { // who is called comes first
+	for _, name := range slices.Backward(chain) { // callees first
 		if err := d.deploy(name, ""); err != nil {
 			return err
 		}
@@ -109,7 +111,7 @@ func (d *demo) baseline() error {
 	return d.expect("no lane", "", "cart > order > stock")
 }
 
-// features opens a lane for each, and deploys what it changes.
+// features opens a lane for each feature and deploys the service that the feature changes.
 func (d *demo) features() error {
 	for lane, service := range map[string]string{"f-1": "cart", "f-2": "order"} {
 		if _, err := d.store.SetLane(d.ctx, lane, sdk.Lane{Services: []string{service}}); err != nil {
@@ -125,7 +127,7 @@ func (d *demo) features() error {
 		d.expect("everybody else", "", "cart > order > stock"))
 }
 
-// onTop opens a lane on top of another one: it has a stock of its own and f-2's order.
+// onTop opens a lane that is based on f-2. It has its own stock and uses the order of f-2.
 func (d *demo) onTop() error {
 	if _, err := d.store.SetLane(d.ctx, "f-3", sdk.Lane{Parent: "f-2", Services: []string{"stock"}}); err != nil {
 		return err
@@ -136,7 +138,7 @@ func (d *demo) onTop() error {
 	return d.expect("a feature on top of f-2", "f-3", "cart > order (f-2) > stock (f-3)")
 }
 
-// end takes the lanes away again, as bluegreen lane end does.
+// end removes the lanes, as bluegreen lane end does.
 func (d *demo) end() error {
 	for _, one := range [][2]string{{"stock", "f-3"}, {"order", "f-2"}, {"cart", "f-1"}} {
 		if err := d.store.CloseLane(d.ctx, one[1]); err != nil {
@@ -158,7 +160,8 @@ func (d *demo) end() error {
 	return d.expect("asking for a lane that has ended", "f-2", "cart > order > stock")
 }
 
-// expect asks until the answer is as wanted: who is new is known everywhere in a moment.
+// expect repeats a request until the answer is as expected, because callers need a moment to see a
+// new instance.
 func (d *demo) expect(what, lane, want string) error {
 	ctx, cancel := context.WithTimeout(d.ctx, patience)
 	defer cancel()

@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-// TestRun plays the whole demonstration.
+// TestRun runs the demonstration, which checks its own results.
 func TestRun(t *testing.T) {
 	var out strings.Builder
 	if err := run(t.Context(), &out); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/pick"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -24,20 +25,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// service is one process of a service, if each had one of its own. It answers with the
-// names of those that a request met from here on.
+// service represents one process of a service. It answers with its name and those of the services
+// that it calls.
 type service struct {
-	client *sdk.Client
+	app    *bluegreen.App
 	naming naming_client.INamingClient
-	next   string       // whom it calls; "": nobody
-	http   *http.Client // that finds others by their names
+	next   string       // the service that it calls, or ""
+	http   *http.Client // resolves services by name
 }
 
-// startService offers a service. A process of its own takes nacos.Start, which reads
-// BLUE_GREEN_LANE.
+// startService starts a service.
 func startService(at place, id sdk.Identity) (s *service, err error) {
 	s = &service{}
-	if s.client, err = at.follow(id); err != nil {
+	if s.app, err = at.start(id); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -48,9 +48,9 @@ func startService(at place, id sdk.Identity) (s *service, err error) {
 	if s.naming, err = at.naming(); err != nil {
 		return nil, err
 	}
-	tracer := tracing.New(s.client)
-	naming := registry.Decorate(s.naming, s.client, registry.WithServers([]constant.ServerConfig{at.servers}, at.config()))
-	if i := slices.Index(chain, id.Service) + 1; i < len(chain) { // first whom it calls, then who calls it
+	tracer := s.app.Tracer()
+	naming := registry.Decorate(s.naming, s.app.Client(), registry.WithServers([]constant.ServerConfig{at.servers}, at.config()))
+	if i := slices.Index(chain, id.Service) + 1; i < len(chain) { // subscribe to the callee before registering for callers
 		s.next = chain[i]
 		callee, err := pick.Open(tracer, naming, "", s.next)
 		if err != nil {
@@ -64,7 +64,7 @@ func startService(at place, id sdk.Identity) (s *service, err error) {
 	return s, err
 }
 
-// offer listens, and registers when it does.
+// offer starts to listen and then registers.
 func (s *service) offer(naming *registry.Naming, tracer *tracing.Tracer) error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -72,21 +72,21 @@ func (s *service) offer(naming *registry.Naming, tracer *tracing.Tracer) error {
 	}
 	srv := &http.Server{Handler: tracer.Middleware(tracing.WithTrust())(s), ReadHeaderTimeout: 5 * time.Second}
 	go func() { _ = srv.Serve(l) }() // until Shutdown
-	s.client.OnShutdown(sdk.StopRPC, "http", srv.Shutdown)
-	instance := vo.RegisterInstanceParam{ServiceName: s.client.Identity().Service, Ip: "127.0.0.1", Port: uint64(l.Addr().(*net.TCPAddr).Port)}
-	_, err = registry.Follow(s.client, naming, []vo.RegisterInstanceParam{instance})
+	s.app.Client().OnShutdown(sdk.StopRPC, "http", srv.Shutdown)
+	instance := vo.RegisterInstanceParam{ServiceName: s.app.Client().Identity().Service, Ip: "127.0.0.1", Port: uint64(l.Addr().(*net.TCPAddr).Port)}
+	_, err = registry.Follow(s.app.Client(), naming, []vo.RegisterInstanceParam{instance})
 	return err
 }
 
-// ask begins a request that asks for a lane, as its middleware does with the header of
-// one that comes from outside.
+// ask starts a request in a lane. For requests from outside, the middleware does this with the
+// header.
 func (s *service) ask(ctx context.Context, lane string) (string, error) {
 	return s.call(tracing.ContextWithAttributes(ctx, func(name string) (string, bool) { return lane, name == header && lane != "" }))
 }
 
-// ServeHTTP says who this is, and asks the next one.
+// ServeHTTP answers with the name and lane of this service and the answer of the next one.
 func (s *service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	id := s.client.Identity()
+	id := s.app.Client().Identity()
 	answer := id.Service
 	if id.Lane != "" {
 		answer += " (" + id.Lane + ")"
@@ -119,9 +119,7 @@ func (s *service) call(ctx context.Context) (string, error) {
 }
 
 func (s *service) stop() error {
-	ctx, cancel := context.WithTimeout(context.Background(), stopLimit)
-	defer cancel()
-	err := s.client.Shutdown(ctx)
+	err := s.app.Stop()
 	if s.http != nil {
 		s.http.CloseIdleConnections()
 	}
@@ -131,32 +129,25 @@ func (s *service) stop() error {
 	return err
 }
 
-// place is where everything is.
+// place contains the address of Nacos and a directory for files.
 type place struct {
 	servers constant.ServerConfig
 	address string
 	dir     string
 }
 
-// quiet leaves the output to the demonstration.
+// quiet discards the logs, so that only the output of the demonstration is visible.
 var quiet = slog.New(slog.DiscardHandler)
 
-func (p place) rules() (*nacos.Nacos, error) {
-	return nacos.Open(nacos.Config{Address: p.address, CacheDir: filepath.Join(p.dir, "rules"), LogDir: p.dir, Logger: quiet})
+func (p place) rules() nacos.Config {
+	return nacos.Config{Address: p.address, CacheDir: filepath.Join(p.dir, "rules"), LogDir: p.dir, Logger: quiet}
 }
 
-// follow is the rules as a process sees them, and its report to control.
-func (p place) follow(id sdk.Identity) (*sdk.Client, error) {
-	n, err := p.rules()
-	if err != nil {
-		return nil, err
-	}
-	client, err := sdk.NewClient(id, n, sdk.WithReporter(n.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(quiet))
-	if err != nil {
-		return nil, err
-	}
-	client.OnShutdown(sdk.StopClients, "rules", n.Close)
-	return client, nil
+// start starts one of the processes with the SDK. A separate process needs no options: its lane and
+// the address of Nacos are in its environment.
+func (p place) start(id sdk.Identity) (*bluegreen.App, error) {
+	return bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithStopLimit(stopLimit),
+		bluegreen.WithNacos(p.rules()), bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(quiet)))
 }
 
 func (p place) config() constant.ClientConfig {
@@ -165,7 +156,7 @@ func (p place) config() constant.ClientConfig {
 	}
 }
 
-// naming is the registry, as any program opens it.
+// naming returns a registry client, as in any program that uses Nacos.
 func (p place) naming() (naming_client.INamingClient, error) {
 	cfg := p.config()
 	return clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &cfg, ServerConfigs: []constant.ServerConfig{p.servers}})

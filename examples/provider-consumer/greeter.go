@@ -11,7 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-// This file is what protoc-gen-go-triple makes of a service with one method; it has nothing to do with blue and green.
+// protoc-gen-go-triple would generate this file for a service with one method. It contains nothing
+// for blue-green releases.
 
 const (
 	interfaceName = "demo.Greeter"
@@ -21,7 +22,7 @@ const (
 // Greeter is the service.
 type Greeter struct{ name string }
 
-// Greet answers with who it is.
+// Greet answers with the name of the process.
 func (g *Greeter) Greet(_ context.Context, who *wrapperspb.StringValue) (*wrapperspb.StringValue, error) {
 	if who.GetValue() == "" {
 		return nil, errors.New("who asks?")

@@ -1,20 +1,20 @@
-// Command rules reads the traffic rules and reacts to them: it works while its colour takes all of it, and pauses while
-// its colour is being drained. It links neither dubbo-go nor a registry's client.
+// Command rules follows the traffic rules: it works while its colour is at stage full, and pauses
+// while the colour is drained.
 //
 //	go run ./examples/rules
 //
-// To have nothing to start first, it publishes the rules to itself; a program takes them from Nacos, with nacos.Start in
-// place of sdk.NewClient.
+// No server is needed, because the program publishes its own rules. A real program reads them from
+// Nacos and needs neither WithIdentity nor WithSource.
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -35,14 +35,15 @@ func run() (err error) {
 		return err
 	}
 	id := sdk.Identity{Service: "invoices", Color: sdk.Blue}
-	client, err := sdk.NewClient(id, source, sdk.WithLastGoodFile(""))
+	app, err := bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithSource(source))
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, client.Shutdown(context.Background())) }()
+	defer func() { err = errors.Join(err, app.Stop()) }()
+	client := app.Client()
 
 	var paused atomic.Bool
-	paused.Store(true) // nothing runs before the rules are known
+	paused.Store(true) // do not work before the rules are known
 	cancel := client.Subscribe(func(rules *sdk.Rules) {
 		stage := rules.StageOf(id.Service, id.Color)
 		paused.Store(rules.Origin() == sdk.NotLoaded || stage < sdk.Full)
@@ -54,7 +55,7 @@ func run() (err error) {
 		work(client, &paused)
 		next := channel.Clone()
 		next.Revision = int64(i + 2)
-		if i == 0 { // an operator drains blue; then takes it back in
+		if i == 0 { // an operator drains blue and then returns it to service
 			next.Share, next.Stage = sdk.PerColor[int]{Green: 100}, next.Stage.With(sdk.Blue, sdk.Out)
 		}
 		doc, err := next.Document()
@@ -66,14 +67,15 @@ func run() (err error) {
 	return nil
 }
 
-// work goes on for a second, while it may.
+// work works for a second and pauses when required.
 func work(client *sdk.Client, paused *atomic.Bool) {
 	for end := time.Now().Add(time.Second); time.Now().Before(end); time.Sleep(250 * time.Millisecond) {
 		if paused.Load() {
 			fmt.Println("  paused")
 			continue
 		}
-		// Where a piece of work goes can be asked as well: this takes no lock and allocates nothing.
+		// The rules can also decide the colour for other work. This takes no lock and allocates
+		// nothing.
 		id := client.Identity()
 		d := client.Rules().Decide(id.Caller(), "order", sdk.Request{}, sdk.LiveOf(sdk.Blue, sdk.Green))
 		fmt.Printf("  working; calls to order go to %s (%s)\n", d.Color, d.Reason)

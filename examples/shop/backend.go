@@ -19,8 +19,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 )
 
-// backend is the Nacos that the demo runs on: the one of the devstack, in this process, or a real one. All that the demo
-// leaves in it is in groups of its own.
+// backend is the Nacos and the RocketMQ of the demo: those of the devstack, in this process, or
+// real servers. The demo keeps all its documents and registrations in separate groups.
 type backend struct {
 	addr          string
 	rulesGroup    string
@@ -31,8 +31,8 @@ type backend struct {
 	dir           string
 }
 
-// openBackend starts the devstack's Nacos if addr is empty, and its RocketMQ if nameServer is. id tells this run from
-// others on the same server.
+// openBackend starts the Nacos of the devstack if addr is empty, and its RocketMQ if nameServer is
+// empty. id distinguishes this run from others on the same server.
 func openBackend(addr, nameServer, id, dir string) (*backend, error) {
 	b := &backend{addr: addr, nameServer: nameServer, rulesGroup: "BLUE_GREEN_" + id, registryGroup: "SHOP_" + id, dir: dir}
 	if nameServer == "" {
@@ -53,7 +53,7 @@ func openBackend(addr, nameServer, id, dir string) (*backend, error) {
 	return b, nil
 }
 
-// name says what the demo runs on.
+// name describes the servers for the output.
 func (b *backend) name() string {
 	name := "Nacos at " + b.addr + ", RocketMQ at " + b.nameServer
 	if b.dev != nil {
@@ -62,8 +62,9 @@ func (b *backend) name() string {
 	return name
 }
 
-// writes returns the registry writes that the devstack saw, by record and connection, for a connection that was lost
-// takes its records along and the next one has to register them anew; false with a real server, which keeps no such journal.
+// writes returns the registry writes that the devstack has recorded, by record and connection. A
+// lost connection also loses its records, and the next connection must register them again. ok is
+// false with a real server, which has no such journal.
 func (b *backend) writes() (writes []tally.Write, ok bool) {
 	if b.dev == nil {
 		return nil, false
@@ -79,10 +80,10 @@ func (b *backend) writes() (writes []tally.Write, ok bool) {
 	return writes, true
 }
 
-// jobsGroup is where job/nacos keeps the claims of jobs: beside the rules.
+// jobsGroup returns the group in which job/nacos stores the claims of jobs.
 func (b *backend) jobsGroup() string { return b.rulesGroup + "_JOB" }
 
-// close stops the devstack, or removes what the demo left in a real server.
+// close stops the devstack, or deletes the demo's documents from a real server.
 func (b *backend) close(ctx context.Context) error {
 	if b.mq != nil {
 		defer func() { _ = b.mq.Close() }()
@@ -93,8 +94,8 @@ func (b *backend) close(ctx context.Context) error {
 	return b.clean(ctx)
 }
 
-// clean removes the demo's config documents: its rules, and what dubbo-go published about its interfaces. Instances go
-// with their processes.
+// clean deletes the demo's documents: its rules, and the documents that dubbo-go has published for
+// its interfaces. The instances disappear with their processes.
 func (b *backend) clean(ctx context.Context) error {
 	client, err := b.configClient()
 	if err != nil {

@@ -21,10 +21,10 @@ const (
 	redText   = "\x1b[91m"
 )
 
-// barWidth is the width of a share's bar.
+// barWidth is the width of the bar that shows a share.
 const barWidth = 40
 
-// board is one frame of the live view, as a value.
+// board is the content of one frame of the live view.
 type board struct {
 	where  string
 	took   time.Duration
@@ -36,7 +36,7 @@ type board struct {
 	events []string
 }
 
-// row is one service of the process board.
+// row is one service in the process table.
 type row struct {
 	service string
 	channel string
@@ -46,11 +46,11 @@ type row struct {
 // cell is one process.
 type cell struct {
 	version string
-	rate    float64 // calls a second
+	rate    float64 // calls per second
 	ready   bool
 }
 
-// render returns the frame's lines.
+// render returns the lines of the frame.
 func (b board) render() []string {
 	lines := []string{
 		fmt.Sprintf("%sA blue-green release%s  %s  %s%s%s", bold, plainText, clock(b.took), dim, b.where, plainText), "",
@@ -75,7 +75,7 @@ func (b board) render() []string {
 	return lines
 }
 
-// timeline shows the steps around the present one.
+// timeline shows the current step and its neighbours.
 func (b board) timeline() []string {
 	const around = 2
 	first := min(max(0, b.now-1-around), max(0, len(b.steps)-2*around-1))
@@ -94,7 +94,7 @@ func (b board) timeline() []string {
 	return lines
 }
 
-// share shows the split of a channel: the bar is what the last requests did.
+// share shows the split of a channel. The bar shows the most recent requests.
 func (b board) share(channel string) string {
 	part, measured := b.live.Blue[channel]
 	want, count := "", ""
@@ -114,7 +114,7 @@ func (b board) share(channel string) string {
 	return fmt.Sprintf("%-8s %8s  %s  %9s  %s", channel, want, bar, percent, count)
 }
 
-// render shows a service; drained are the colours that have a certificate.
+// render shows a service. drained contains the colours that have a certificate.
 func (r row) render(drained sdk.Live) string {
 	if cells := r.cells[sdk.Neutral]; len(cells) > 0 {
 		return fmt.Sprintf("%-13s %s", r.service, renderCells(cells, plainText, false))
@@ -123,7 +123,7 @@ func (r row) render(drained sdk.Live) string {
 		renderCells(r.cells[sdk.Green], greenText, drained.Has(sdk.Green)))
 }
 
-// renderCells shows the processes of a colour of a service, dimmed where nobody calls them.
+// renderCells shows the processes of one colour of a service. Processes without calls are dimmed.
 func renderCells(cells []cell, color string, drained bool) string {
 	var b strings.Builder
 	for i := range perColor {
@@ -147,13 +147,13 @@ func renderCells(cells []cell, color string, drained bool) string {
 	return b.String()
 }
 
-// summary is the run so far in a line.
+// summary returns one line with the totals of the run so far.
 func summary(l tally.Live) string {
 	return fmt.Sprintf("%d roots, %d calls · failed %d · crossed %d (abort %d, without the SDK %d) · calls on drained %d · wrong totals %d",
 		l.Roots, l.Calls, l.Failed, l.Crossings.Outside, l.Crossings.Abort, l.Crossings.Plain, l.OnDrained, l.Wrong)
 }
 
-// shares is the open samples in a line.
+// shares returns one line with the shares that are currently measured.
 func shares(l tally.Live) (s string) {
 	for _, channel := range slices.Sorted(maps.Keys(l.Step)) {
 		st := l.Step[channel]
@@ -162,12 +162,13 @@ func shares(l tally.Live) (s string) {
 	return s
 }
 
-// items says who began the last settlement.
+// items returns one line with the number of shards of the last settlement that each colour has
+// started.
 func items(l tally.Live) string {
 	return fmt.Sprintf("job items: blue %d, green %d", l.Items.Blue, l.Items.Green)
 }
 
-// crossings lists the calls that left their colour, as the SDK counts them.
+// crossings lists the cross-colour calls that the SDK has counted, by reason.
 func crossings(l tally.Live) string {
 	var parts []string
 	for _, reason := range slices.Sorted(maps.Keys(l.Reasons)) {
@@ -179,7 +180,7 @@ func crossings(l tally.Live) string {
 	return "calls that left their colour, as the SDK counts them: " + strings.Join(parts, ", ")
 }
 
-// String is the step in a line.
+// String returns one line with the title and the share of the step.
 func (s step) String() string {
 	if s.share == (sdk.PerColor[int]{}) {
 		return s.title

@@ -12,7 +12,8 @@ import (
 
 var escapes = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
-// TestBoard: a frame says what matters, and always has the same number of lines.
+// TestBoard checks that a frame contains the important figures and always has the same number of
+// lines.
 func TestBoard(t *testing.T) {
 	b := board{
 		where: "here", took: 75 * time.Second, steps: released(t), now: 3,
@@ -45,7 +46,7 @@ func TestBoard(t *testing.T) {
 	}
 }
 
-// TestParseEvent: lines of dubbo-go are not for the parent, events are.
+// TestParseEvent checks that events are recognized and log lines of dubbo-go are not.
 func TestParseEvent(t *testing.T) {
 	if _, ok := parseEvent([]byte("2026-11-21 INFO something\n")); ok {
 		t.Error("a log line passed for an event")

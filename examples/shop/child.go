@@ -11,19 +11,19 @@ import (
 	"time"
 )
 
-// The roles that the demo starts itself again in.
+// The roles of the child processes, which run the same program.
 const (
 	roleService = "service"
 	roleGateway = "gateway"
 	rolePlain   = "plain"
-	roleListen  = "listen" // handles messages only
+	roleListen  = "listen" // only handles messages
 )
 
-// childSpec is what a child is told on its command line. Colour and version come in the environment, as they do for any
-// process that links the SDK.
+// childSpec is the configuration of a child on its command line. Colour and version are in its
+// environment, as for any process with the SDK.
 type childSpec struct {
 	Role          string        `json:"role"`
-	Service       string        `json:"service"` // also of the gateway and the plain caller: the application's name
+	Service       string        `json:"service"` // name of the application, also for the gateway and the caller without the SDK
 	Port          int           `json:"port"`
 	Nacos         string        `json:"nacos"`
 	NameServer    string        `json:"nameServer"` // of RocketMQ
@@ -41,9 +41,10 @@ const (
 	stopLimit  = 10 * time.Second
 )
 
-// runChild is the main function of a child. It ends when its standard input does: when the parent says so, or is gone.
+// runChild is the main function of a child. The child ends when its standard input is closed, by
+// the parent or because the parent has ended.
 func runChild(text string) error {
-	signal.Ignore(os.Interrupt) // Ctrl-C reaches the whole group; the parent decides
+	signal.Ignore(os.Interrupt) // Ctrl-C is sent to the whole process group; the parent stops the children
 	var spec childSpec
 	if err := json.Unmarshal([]byte(text), &spec); err != nil {
 		return fmt.Errorf("child: %w", err)

@@ -9,15 +9,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 )
 
-// counts keeps what the SDK counts in the children, also in those that have ended. The zero value is ready; its methods
-// may be called concurrently.
+// counts collects the counters of the SDK in all children, including those that have ended. The
+// zero value is ready to use; its methods may be called concurrently.
 type counts struct {
 	mu        sync.Mutex
 	crossings map[*process]map[string]int64
 	writes    []tally.Write
 }
 
-// add takes in an event; it reports whether the crossings have changed.
+// add adds the counters of an event. It reports whether the crossings have changed.
 func (c *counts) add(p *process, e event) bool {
 	if e.Crossings == nil && e.Writes == nil {
 		return false
@@ -37,7 +37,7 @@ func (c *counts) add(p *process, e event) bool {
 	return true
 }
 
-// reasons sums the crossings by reason.
+// reasons returns the sum of the crossings by reason.
 func (c *counts) reasons() map[string]int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -19,10 +19,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// plainRate is how many calls the caller without the SDK makes a second.
+// plainRate is the number of calls per second of the caller without the SDK.
 const plainRate = 20
 
-// demo is a run of the release, with everything that it needs.
+// demo is one run of the release with all its parts.
 type demo struct {
 	backend *backend
 	fleet   *fleet
@@ -30,12 +30,12 @@ type demo struct {
 	view    *view
 	pace    pace
 	counts  counts
-	panel   string // where it is to be served; "": nowhere
+	panel   string // address of the panel, or "" for no panel
 }
 
-// runDemo plays the release and judges it. An error says that there is nothing to judge.
+// runDemo runs the release and returns the verdict. If it returns an error, there is no verdict.
 func runDemo(ctx context.Context, cancel context.CancelCauseFunc, o options) (v tally.Verdict, err error) {
-	if !o.verbose { // what the SDK logs in this process would tear the view apart
+	if !o.verbose { // log messages of the SDK in this process would disturb the view
 		slog.SetDefault(slog.New(slog.DiscardHandler))
 	}
 	dir, err := os.MkdirTemp("", "bluegreen-shop-")
@@ -86,8 +86,8 @@ func runDemo(ctx context.Context, cancel context.CancelCauseFunc, o options) (v 
 	return v, nil
 }
 
-// release starts the shop and its load, plays the steps, and stops everything again. With the panel it calls over after
-// the steps, and then keeps the shop up until ctx ends.
+// release starts the shop and its load, runs the steps, and stops all processes. With the panel, it
+// calls over after the steps and keeps the shop running until ctx ends.
 func (d *demo) release(ctx context.Context, steps []step, over func()) (err error) {
 	defer d.view.close()
 	d.view.start(fmt.Sprintf("%s, groups %s and %s", d.backend.name(), d.backend.rulesGroup, d.backend.registryGroup), steps)
@@ -130,7 +130,7 @@ func (d *demo) release(ctx context.Context, steps []step, over func()) (err erro
 	if err := waitReady(ctx, gateway); err != nil {
 		return err
 	}
-	l := newLoad(gateway.spec.Port, d.pace.rate, d.pace.every, d.collect)
+	l := newLoad(gateway.spec.Port, d.pace, d.collect)
 	if err := l.warmUp(ctx); err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func (d *demo) release(ctx context.Context, steps []step, over func()) (err erro
 	wg.Go(func() { l.run(loading) })
 	defer wg.Wait()
 	defer endLoad()
-	play := &director{store: operator, fleet: d.fleet, collect: d.collect, pace: d.pace, tell: d.view.step}
+	play := &director{store: operator, fleet: d.fleet, collect: d.collect, pace: d.pace, tell: d.view.step, fullLoad: l.full.Store}
 	if err := play.prepare(ctx); err != nil {
 		return fmt.Errorf("prepare: %w", err)
 	}
@@ -155,7 +155,8 @@ func (d *demo) release(ctx context.Context, steps []step, over func()) (err erro
 	}
 	endLoad()
 	wg.Wait()
-	// The caller without the SDK ends as well; what was sent has to arrive while the subscribers are there.
+	// Stop the caller without the SDK, too. Its messages must arrive while the subscribers are
+	// still running.
 	if err := d.fleet.stop(func(p *process) bool { return p.spec.Role == rolePlain }); err != nil {
 		return err
 	}
@@ -172,13 +173,13 @@ func (d *demo) release(ctx context.Context, steps []step, over func()) (err erro
 	return nil
 }
 
-// How long the end may take.
+// Time limits for the end of the run.
 const (
 	messageLimit    = 60 * time.Second
 	settlementLimit = 30 * time.Second
 )
 
-// event takes what the operator's tool says to the view, and an abort to the collector.
+// event shows an event of the operator in the view. It reports aborts to the collector.
 func (d *demo) event(e store.Event) {
 	if p, ok := e.(store.Published); ok && strings.HasPrefix(p.Step, string(abort)) {
 		d.collect.Aborted(time.Now())
@@ -186,7 +187,7 @@ func (d *demo) event(e store.Event) {
 	d.view.event(e)
 }
 
-// on takes an event of a child to the collector.
+// on passes an event of a child to the collector.
 func (d *demo) on(p *process, e event) {
 	if len(e.Received) > 0 {
 		times := make([]time.Time, len(e.Received))
@@ -211,7 +212,8 @@ func (d *demo) on(p *process, e event) {
 	}
 }
 
-// writes are the registry writes: as the devstack saw them, else as the processes say.
+// writes returns the registry writes from the journal of the devstack or, with a real server, from
+// the counters of the processes.
 func (d *demo) writes() []tally.Write {
 	if seen, ok := d.backend.writes(); ok {
 		return seen

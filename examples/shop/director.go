@@ -13,36 +13,40 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Limits of the director's own waits.
+// Time limits and intervals of the director.
 const (
 	sampleLimit = 90 * time.Second
 	faultLimit  = 30 * time.Second
-	faultsShown = 10 // wrong orders that convince the operator
+	faultsShown = 10 // number of wrong orders after which the operator aborts
 	lookEvery   = 20 * time.Millisecond
 )
 
-// jitter bounds the delay of registry writes and reports: small, for there are few processes.
+// jitter is the maximum delay of registry writes and reports. It is small because there are few
+// processes.
 const jitter = 200 * time.Millisecond
 
-// financeShare is how the second channel is split, the whole release through.
+// financeShare is the share of the second channel during the whole release.
 var financeShare = split(30, 70)
 
-// director is the person who runs the release. It is the only one who knows what should happen; what does happen is for
-// the collector.
+// director plays the operator of the release. It knows the expected state of each step and reports
+// it to the collector, which measures the actual one.
 type director struct {
 	store   *store.Store
 	fleet   *fleet
 	collect *tally.Collector
 	pace    pace
 	tell    func(n, of int, s step) // called when a step begins
+	// fullLoad switches between the full and the idle request rate. The full rate is only needed
+	// while requests are measured.
+	fullLoad func(bool)
 
 	runner *run.Runner
 	steps  []step
-	now    int       // the index of the step that is under way
-	opened time.Time // when the present sample began
+	now    int       // index of the current step
+	opened time.Time // start of the current sample
 }
 
-// prepare creates the channels, makes the delays small, and starts the second channel's own release.
+// prepare creates the channels, reduces the delays, and starts the release of the second channel.
 func (d *director) prepare(ctx context.Context) error {
 	for _, channel := range []string{shop, finance} {
 		if _, err := d.store.Create(ctx, channel, servicesOf(channel)); err != nil {
@@ -63,7 +67,7 @@ func (d *director) prepare(ctx context.Context) error {
 	return nil
 }
 
-// play runs the release by its plan, and then ends the second channel's. What happens follows the script.
+// play runs the release by its plan, and then ends the release of the second channel.
 func (d *director) play(ctx context.Context, steps []step) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -92,16 +96,17 @@ func (d *director) play(ctx context.Context, steps []step) error {
 	return err
 }
 
-// step is the one that is under way; the last one, after the end.
+// step returns the current step, or the last one after the end.
 func (d *director) step() step { return d.steps[min(d.now, len(d.steps)-1)] }
 
-// follow is told of each change of the release while the runner waits, and does what a person does.
+// follow handles each change of the release while the runner waits. It also performs the manual
+// steps.
 func (d *director) follow(ctx context.Context, c run.Change) error {
 	switch {
 	case c.Status == run.Failed || c.Input == run.Fail:
 		return errors.New(c.Why)
 	case c.Input == run.Abort, c.Input == run.Retry, c.Input == run.Continue, c.Step == accepted:
-		return nil // said by the demo itself, or not in its script
+		return nil // triggered by the demo itself, or not part of its script
 	case c.Input == run.Done:
 		if err := d.done(ctx); err != nil {
 			return err
@@ -113,10 +118,10 @@ func (d *director) follow(ctx context.Context, c run.Change) error {
 	return d.begin(ctx)
 }
 
-// accepted is the step at which a person could look at the new code with all traffic on it.
+// accepted is the step at which an operator could check the new code with all traffic on it.
 var accepted = plan.Step{Phase: plan.Verifying, Kind: plan.Person, Color: sdk.Blue}.String()
 
-// begin tells the collector what a step is about to do.
+// begin reports the start of a step to the collector.
 func (d *director) begin(ctx context.Context) error {
 	s := d.step()
 	d.tell(d.now+1, len(d.steps), s)
@@ -124,6 +129,8 @@ func (d *director) begin(ctx context.Context) error {
 	case open:
 		d.collect.Reopened(shop, s.color, time.Now())
 	case watch:
+		d.fullLoad(true)
+		defer d.fullLoad(false)
 		if err := d.await(ctx, faultLimit, "the fault to show", func() bool { return d.collect.Wrong(s.version) >= faultsShown }); err != nil {
 			return err
 		}
@@ -138,7 +145,8 @@ func (d *director) begin(ctx context.Context) error {
 	return nil
 }
 
-// done tells the collector what holds from now on, measures the share, and lets the next step begin.
+// done reports the new state to the collector, measures the share, and allows the next step to
+// begin.
 func (d *director) done(ctx context.Context) error {
 	s := d.step()
 	switch s.do {
@@ -174,12 +182,15 @@ func (d *director) Deploy(ctx context.Context, what run.Deployment) error {
 	return d.fleet.deploy(ctx, what.Channel, what.Color, d.step().version)
 }
 
-// endSample waits until the open sample of a channel is large and old enough, and ends it: no request that counts for it
-// is under way any more when the share changes.
+// endSample waits until the current sample of a channel is large and old enough, and ends it. It
+// then waits for the in-flight requests of the sample, so that all of them finish before the share
+// changes.
 func (d *director) endSample(ctx context.Context, channel string) error {
 	if !d.collect.Sampling(channel) {
 		return nil
 	}
+	d.fullLoad(true)
+	defer d.fullLoad(false)
 	err := d.await(ctx, sampleLimit, "a large enough sample", func() bool {
 		return d.collect.Roots(channel) >= d.pace.roots && time.Since(d.opened) >= d.pace.hold
 	})
@@ -190,7 +201,7 @@ func (d *director) endSample(ctx context.Context, channel string) error {
 	return d.await(ctx, sampleLimit, "the last requests", d.collect.Idle)
 }
 
-// await looks until the condition holds.
+// await waits until the condition holds.
 func (d *director) await(ctx context.Context, limit time.Duration, what string, holds func() bool) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("waited %v for %s", limit, what))
 	defer cancel()

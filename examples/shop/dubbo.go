@@ -10,7 +10,8 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol"
 	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
 
-	// What this program uses of dubbo-go; importing dubbo-go/v3/imports instead makes it a third larger.
+	// The parts of dubbo-go that this program uses. With dubbo-go/v3/imports it would be a third
+	// larger.
 	_ "dubbo.apache.org/dubbo-go/v3/cluster/cluster/failover"
 	_ "dubbo.apache.org/dubbo-go/v3/cluster/loadbalance/random"
 	_ "dubbo.apache.org/dubbo-go/v3/cluster/router/tag"
@@ -32,17 +33,17 @@ import (
 	_ "dubbo.apache.org/dubbo-go/v3/registry/servicediscovery"
 )
 
-// How calls are made.
+// Settings for calls.
 const (
-	callTimeout = 3 * time.Second
+	callTimeout = 10 * time.Second // high enough for a busy laptop
 	retries     = 2
 )
 
-// newInstance is an ordinary dubbo-go application on the demo's Nacos.
+// newInstance returns an ordinary dubbo-go application that uses the demo's Nacos.
 func newInstance(spec childSpec, opts ...dubbo.InstanceOption) (*dubbo.Instance, error) {
 	all := []dubbo.InstanceOption{
 		dubbo.WithName(spec.Service),
-		dubbo.WithRemoteMetadata(), // else dubbo-go opens a port on all interfaces
+		dubbo.WithRemoteMetadata(), // otherwise dubbo-go opens a port on all network interfaces
 		dubbo.WithRegistry(
 			dubboregistry.WithNacos(), dubboregistry.WithAddress(spec.Nacos), dubboregistry.WithGroup(spec.RegistryGroup),
 			dubboregistry.WithRegisterInterface(), dubboregistry.WithoutUseAsConfigCenter(), dubboregistry.WithoutUseAsMetaReport(),
@@ -58,7 +59,7 @@ func newInstance(spec childSpec, opts ...dubbo.InstanceOption) (*dubbo.Instance,
 	return dubbo.NewInstance(append(all, opts...)...)
 }
 
-// newStubs subscribes to the services. They need not be there yet.
+// newStubs subscribes to the services. They need not exist yet.
 func newStubs(ins *dubbo.Instance, names []string) (map[string]*stub, error) {
 	cli, err := ins.NewClient(client.WithClientNoCheck(), client.WithClientRetries(retries), client.WithClientRequestTimeout(callTimeout))
 	if err != nil {

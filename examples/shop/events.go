@@ -12,22 +12,23 @@ import (
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 )
 
-// eventMark begins the lines of a child's standard output that are for the parent; dubbo-go writes there too.
+// eventMark is the prefix of events on a child's standard output, because dubbo-go also writes
+// there.
 const eventMark = "@shop "
 
-// event is something that a child tells the parent.
+// event is a message from a child to the parent.
 type event struct {
 	Ready     bool             `json:"ready,omitempty"`
-	Received  []int64          `json:"received,omitempty"`  // when calls came in, Unix microseconds
-	Crossings map[string]int64 `json:"crossings,omitempty"` // as the SDK counts them in this process, by reason
-	Writes    []int64          `json:"writes,omitempty"`    // when this process wrote its registry records
+	Received  []int64          `json:"received,omitempty"`  // times of received calls, in Unix microseconds
+	Crossings map[string]int64 `json:"crossings,omitempty"` // crossings that the SDK has counted in this process, by reason
+	Writes    []int64          `json:"writes,omitempty"`    // times of this process's registry writes
 	Plain     *plainCall       `json:"plain,omitempty"`
-	Sent      []string         `json:"sent,omitempty"`    // messages that the broker has confirmed, by key
-	Handled   []delivery       `json:"handled,omitempty"` // messages that came in
-	Ran       []tally.Run      `json:"ran,omitempty"`     // items of the settlement
+	Sent      []string         `json:"sent,omitempty"`    // keys of messages that the broker has confirmed
+	Handled   []delivery       `json:"handled,omitempty"` // received messages
+	Ran       []tally.Run      `json:"ran,omitempty"`     // shards of the settlement
 }
 
-// plainCall is the outcome of a call by the caller without the SDK.
+// plainCall is the result of a call by the caller without the SDK.
 type plainCall struct {
 	Tree *tally.Node `json:"tree,omitempty"`
 	Err  string      `json:"err,omitempty"`
@@ -51,7 +52,8 @@ func newReporter() *reporter {
 	return r
 }
 
-// send writes one event as one line. A parent that does not listen any more is no error: the child is about to end.
+// send writes one event as one line. It ignores errors: if the parent no longer reads, the child is
+// about to end.
 func (r *reporter) send(e event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -62,7 +64,7 @@ func (r *reporter) send(e event) {
 	}
 }
 
-// receive notes a call that came in.
+// receive records a received call.
 func (r *reporter) receive() {
 	now := time.Now().UnixMicro()
 	r.mu.Lock()
@@ -70,28 +72,28 @@ func (r *reporter) receive() {
 	r.received = append(r.received, now)
 }
 
-// sent notes a message that the broker has confirmed.
+// sent records a message that the broker has confirmed.
 func (r *reporter) sent(key string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.keys = append(r.keys, key)
 }
 
-// handled notes a message that came in.
+// handled records a received message.
 func (r *reporter) handled(d delivery) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.messages = append(r.messages, d)
 }
 
-// ran notes that an item of the settlement began, or was over.
+// ran records that a shard of the settlement has started or ended.
 func (r *reporter) ran(one tally.Run) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.runs = append(r.runs, one)
 }
 
-// run sends what was received, every 100 ms and at the end; more may add to it.
+// run sends the recorded data every 100 ms and at the end. more can add data to each event.
 func (r *reporter) run(ctx context.Context, more func(*event)) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
@@ -121,7 +123,7 @@ func (r *reporter) run(ctx context.Context, more func(*event)) {
 	}
 }
 
-// parseEvent reads a line of a child's output; false if it is something else.
+// parseEvent parses a line of a child's output. ok is false if the line is not an event.
 func parseEvent(line []byte) (e event, ok bool) {
 	rest, found := bytes.CutPrefix(line, []byte(eventMark))
 	if !found {

@@ -12,12 +12,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// fleet is all children of the demo.
+// fleet contains all children of the demo.
 type fleet struct {
 	exe    string
-	base   childSpec // what all children have in common
+	base   childSpec // common configuration of all children
 	on     func(*process, event)
-	broken context.CancelCauseFunc // called when a child ends by itself
+	broken context.CancelCauseFunc // called when a child ends unexpectedly
 
 	mu    sync.Mutex
 	procs []*process
@@ -55,7 +55,8 @@ func (f *fleet) start(role, service string, color sdk.Color, version string) (*p
 	return p, nil
 }
 
-// startServices starts all processes of the services that match, in one colour or in all, and waits until they serve.
+// startServices starts the processes of all matching services and colours, and waits until they
+// serve.
 func (f *fleet) startServices(ctx context.Context, match func(service, sdk.Color) bool, version string) error {
 	var started []*process
 	for _, s := range services {
@@ -90,7 +91,7 @@ func waitReady(ctx context.Context, procs ...*process) error {
 	return nil
 }
 
-// deploy replaces all processes of a colour of a channel by ones of another version.
+// deploy replaces all processes of one colour of a channel with processes of another version.
 func (f *fleet) deploy(ctx context.Context, channel string, color sdk.Color, version string) error {
 	match := func(s service, c sdk.Color) bool { return s.channel == channel && c == color }
 	if err := f.stop(func(p *process) bool {
@@ -103,7 +104,7 @@ func (f *fleet) deploy(ctx context.Context, channel string, color sdk.Color, ver
 	return f.startServices(ctx, match, version)
 }
 
-// stop stops the children that match, all at once, and waits for them.
+// stop stops all matching children at the same time and waits for them.
 func (f *fleet) stop(match func(*process) bool) error {
 	f.mu.Lock()
 	var ending []*process
@@ -124,7 +125,8 @@ func (f *fleet) stop(match func(*process) bool) error {
 	return errors.Join(errs...)
 }
 
-// stopAll stops the callers first, so that no call fails, and then the services. Who runs the job is a caller as well.
+// stopAll stops the callers before the services, so that no call fails. The service that runs the
+// job is also a caller.
 func (f *fleet) stopAll() error {
 	return errors.Join(
 		f.stop(func(p *process) bool { return p.spec.Role != roleService || p.spec.Service == settler }),
@@ -132,21 +134,21 @@ func (f *fleet) stopAll() error {
 	)
 }
 
-// list returns the children that are there.
+// list returns the running children.
 func (f *fleet) list() []*process {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.Clone(f.procs)
 }
 
-// Ports are taken from below the range that the system gives to outgoing connections, so that none of those can take one
-// between the look and the child's own listen.
+// The ports are below the range that the system uses for outgoing connections. Otherwise such a
+// connection could take a port between the check and the child's own listen.
 const (
 	firstPort = 20200
 	lastPort  = 31000
 )
 
-// freePort returns a loopback port that nothing listens on, another one each time.
+// freePort returns an unused loopback port, and a different one on each call.
 func (f *fleet) freePort() (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -12,15 +12,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 )
 
-// runGateway is the process where requests come in. It belongs to no channel; the middleware makes it the root that
-// decides the colours of every request.
+// runGateway runs the entry point for requests. It is in no channel. Its middleware makes it the
+// root of all requests, so it decides their colours.
 func runGateway(ctx context.Context, spec childSpec) error {
 	link, err := install(spec)
 	if err != nil {
 		return err
 	}
 	consumer := spec
-	consumer.Port = 0 // the port is that of HTTP
+	consumer.Port = 0 // the port is used for HTTP
 	ins, err := newInstance(consumer)
 	if err != nil {
 		return errors.Join(err, link.stop())
@@ -44,7 +44,8 @@ func runGateway(ctx context.Context, spec childSpec) error {
 	return errors.Join(err, srv.Close())
 }
 
-// orders asks order for the operation that the path names and answers with the tree of who served it.
+// orders calls order with the operation in the path. It answers with the tree of the processes that
+// served the request.
 func orders(stubs map[string]*stub) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answers, err := callAll(r.Context(), stubs, []call{{"order", r.PathValue("operation")}})

@@ -11,14 +11,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ShopService (dubbo-go wants an exported type) is the business of every service: it calls those below it, all in parallel, and answers with who it is and
-// what they answered. It passes its context on, and that is all it does for the colours.
+// ShopService is the business logic of every service. It calls the services below it in parallel,
+// and answers with its own identity and their answers. For blue-green releases it only passes its
+// context on. dubbo-go requires an exported type.
 type ShopService struct {
 	name    string
 	color   sdk.Color
 	version string
 	below   map[string]*stub
-	orders  *orderSender // of order; nil: it sends no messages
+	orders  *orderSender // only in the service order; nil if the service sends no messages
 	report  *reporter
 }
 
@@ -46,7 +47,8 @@ func (s *ShopService) Call(ctx context.Context, operation *wrapperspb.StringValu
 	return wrapperspb.String(text), nil
 }
 
-// callAll makes the calls at the same time and returns the answers in the calls' order, or the first error.
+// callAll makes the calls at the same time. It returns the answers in the order of the calls, or
+// the first error.
 func callAll(ctx context.Context, stubs map[string]*stub, todo []call) ([]*tally.Node, error) {
 	answers := make([]*tally.Node, len(todo))
 	errs := make(chan error, len(todo))

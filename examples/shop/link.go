@@ -8,6 +8,7 @@ import (
 
 	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -15,38 +16,41 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// fullWeight is the weight of a colour that takes all its traffic. The larger it is, the fewer calls of callers without
-// the SDK leak to a colour whose share is 0 and whose weight is 1.
+// fullWeight is the weight of a colour that has the whole share. A colour with share 0 has weight
+// 1, so a larger fullWeight reduces the number of calls that callers without the SDK send to it.
 const fullWeight = 10000
 
-// How soon a process finds out by itself that a push was lost, of rules and of its own record. On a laptop with more to
-// do than it can that happens; the defaults of half a minute would make the demo wait for it.
+// Intervals at which a process detects a lost push, of the rules or of its own record. This can
+// happen on an overloaded laptop, and the demo would then wait for the defaults of half a minute.
 const (
 	pollInterval      = 5 * time.Second
 	reconcileInterval = 10 * time.Second
 )
 
-// link is what a process has of the SDK.
+// link contains the parts of the SDK in a process.
 type link struct {
+	app       *bluegreen.App
 	client    *sdk.Client
 	tracer    *tracing.Tracer
-	installed *rpc.Installed // nil: no calls
-	writes    int64          // told to the parent so far
-	crossings int64          // told to the parent so far
+	installed *rpc.Installed // nil if the process makes no calls
+	writes    int64          // writes that were already reported to the parent
+	crossings int64          // crossings that were already reported to the parent
 }
 
-// follow lets a process follow the rules.
+// follow starts the SDK in a process.
 func follow(spec childSpec) (*link, error) {
 	dir := spec.ownDir()
-	client, err := nacos.Start(spec.Service, nacos.Config{Address: spec.Nacos, Group: spec.RulesGroup, CacheDir: spec.Dir},
-		sdk.WithLastGoodFile(filepath.Join(dir, "last-good.yaml")), sdk.WithPollInterval(pollInterval))
+	app, err := bluegreen.Start(spec.Service, bluegreen.WithStopLimit(stopLimit), bluegreen.WithoutAdapters(),
+		bluegreen.WithNacos(nacos.Config{Address: spec.Nacos, Group: spec.RulesGroup, CacheDir: spec.Dir}),
+		bluegreen.WithClient(sdk.WithLastGoodFile(filepath.Join(dir, "last-good.yaml")), sdk.WithPollInterval(pollInterval)))
 	if err != nil {
 		return nil, err
 	}
-	return &link{client: client, tracer: tracing.New(client)}, nil
+	return &link{app: app, client: app.Client(), tracer: app.Tracer()}, nil
 }
 
-// install is all that a service does to take part: follow the rules, and hand dubbo-go over to them.
+// install starts the SDK in a service and attaches dubbo-go. A normal service only imports package
+// rpc. The demo needs shorter intervals than the defaults, and counts the writes to the registry.
 func install(spec childSpec) (*link, error) {
 	l, err := follow(spec)
 	if err != nil {
@@ -64,24 +68,22 @@ func install(spec childSpec) (*link, error) {
 	return l, nil
 }
 
-// ownDir is where a process keeps its caches and logs.
+// ownDir returns the directory for the caches and logs of a process.
 func (s childSpec) ownDir() string {
 	return filepath.Join(s.Dir, s.Service+"-"+strconv.Itoa(s.Port))
 }
 
-// atEnd runs f at the end of the process's shutdown.
+// atEnd runs f in the last phase of the shutdown of the process.
 func (l *link) atEnd(name string, f func(context.Context) error) {
 	l.client.OnShutdown(sdk.StopClients, name, f)
 }
 
-// stop deregisters, finishes the calls under way, and says goodbye.
+// stop deregisters the process, finishes its active calls, and stops the SDK.
 func (l *link) stop() error {
-	ctx, cancel := context.WithTimeout(context.Background(), stopLimit)
-	defer cancel()
-	return l.client.Shutdown(ctx)
+	return l.app.Stop()
 }
 
-// more adds to an event what the SDK counts in this process, if it has changed.
+// more adds the changed counters of the SDK in this process to an event.
 func (l *link) more(e *event) {
 	crossings, sum := map[string]int64{}, int64(0)
 	for _, c := range l.tracer.Counters().Snapshot().Crossings {

@@ -8,27 +8,29 @@ import (
 	"net/http"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 )
 
-// maxUnderWay bounds the requests under way; at the bound the load waits, which no healthy run comes to.
+// maxUnderWay is the maximum number of in-flight requests. If it is reached, the load waits. This
+// does not happen in a normal run.
 const maxUnderWay = 256
 
-// load sends requests to the gateway at a constant rate, whether they are answered or not.
+// load sends requests to the gateway at the rate of its pace, without waiting for the answers.
 type load struct {
-	base    string // the gateway's address
-	rate    int    // requests a second
-	every   int    // every that many is a purchase, the others are quotes
+	base    string // address of the gateway
+	pace    pace
+	full    atomic.Bool // the rate is pace.rate instead of pace.idle
 	client  *http.Client
 	collect *tally.Collector
 }
 
-func newLoad(port, rate, every int, collect *tally.Collector) *load {
+func newLoad(port int, pace pace, collect *tally.Collector) *load {
 	return &load{
 		base: "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) + "/",
-		rate: rate, every: every, collect: collect,
+		pace: pace, collect: collect,
 		client: &http.Client{
 			Timeout:   (retries + 1) * callTimeout * 2,
 			Transport: &http.Transport{MaxIdleConnsPerHost: maxUnderWay},
@@ -36,32 +38,36 @@ func newLoad(port, rate, every int, collect *tally.Collector) *load {
 	}
 }
 
-// run sends requests until ctx is done, and waits for the last answers.
+// run sends requests until ctx ends, and waits for the last answers.
 func (l *load) run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer l.client.CloseIdleConnections()
 	defer wg.Wait()
 	places := make(chan struct{}, maxUnderWay)
-	start := time.Now()
-	tick := time.NewTicker(max(time.Millisecond, time.Second/time.Duration(l.rate)))
+	tick := time.NewTicker(max(time.Millisecond, time.Second/time.Duration(l.pace.rate)))
 	defer tick.Stop()
-	sent := 0
+	sent, due, last := 0, 0.0, time.Now()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
-		due := int(time.Since(start).Seconds() * float64(l.rate))
-		if due-sent > l.rate/4 { // the machine was busy: do not catch up in one burst
-			start, due, sent = time.Now(), 1, 0
+		rate := float64(l.pace.idle)
+		if l.full.Load() {
+			rate = float64(l.pace.rate)
 		}
-		for ; sent < due; sent++ {
+		now := time.Now()
+		// Limit the requests that are sent at once after the machine was busy.
+		due = min(due+now.Sub(last).Seconds()*rate, rate/4)
+		last = now
+		for ; due >= 1; due-- {
 			places <- struct{}{}
 			operation := quote
-			if sent%l.every == 0 {
+			if sent%l.pace.every == 0 {
 				operation = purchase
 			}
+			sent++
 			wg.Go(func() {
 				r := l.collect.Begin(false)
 				tree, err := l.ask(operation)
@@ -72,7 +78,7 @@ func (l *load) run(ctx context.Context) {
 	}
 }
 
-// ask sends one request. A request that was begun is not cut short when the load ends.
+// ask sends one request. It does not stop when the load ends.
 func (l *load) ask(operation string) (*tally.Node, error) {
 	res, err := l.client.Get(l.base + operation)
 	if err != nil {
@@ -89,7 +95,7 @@ func (l *load) ask(operation string) (*tally.Node, error) {
 	return tally.Decode(string(body))
 }
 
-// warmUp waits until purchases are answered one after the other.
+// warmUp waits until 20 consecutive purchases have succeeded.
 func (l *load) warmUp(ctx context.Context) error {
 	var last error
 	for good := 0; good < 20; {

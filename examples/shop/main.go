@@ -1,22 +1,24 @@
-// Command shop plays a whole blue-green release of a small shop: two dozen processes that call each other with dubbo-go,
-// under constant load, on one laptop. It shows what happens while it does, and ends with a verdict.
+// Command shop runs a complete blue-green release of a small shop on one computer. The shop has
+// about 24 processes that call each other with dubbo-go under constant load. The demo shows the
+// release live and ends with a verdict.
 //
 //	go run ./examples/shop
 //
-// The files, in the order of a tour:
+// The files, in a suitable order for reading:
 //
-//	topology.go             the services, who calls whom, the channels
-//	handler.go, triple.go   what a service does; nothing in it knows of colours
-//	link.go                 what makes it take part: one Install
-//	messages.go             orders as messages: who sends and who handles them
-//	settlement.go           a timed job: the processes share its items out among them
+//	topology.go             the services, their calls, the channels
+//	handler.go, triple.go   the business logic; it does not depend on colours
+//	link.go                 starts the SDK in a process
+//	messages.go             orders as messages: producer and subscribers
+//	settlement.go           a timed job with shards on several processes
 //	service.go, gateway.go, plain.go   the processes; dubbo.go: their dubbo-go
 //	script.go               the release, as data
-//	director.go             plays it with control/store; operator.go opens that
-//	child.go, process.go, fleet.go, events.go   the demo starts itself again as children
-//	load.go                 constant load at the gateway
-//	internal/tally          the referee: crossings, shares, drained processes, verdict
-//	backend.go, view.go, board.go   the Nacos it runs on, and what you see; panel.go: the same in a browser
+//	director.go             runs the release with control/store; operator.go opens the store
+//	child.go, process.go, fleet.go, events.go   the child processes, which run the same program
+//	load.go                 the load at the gateway
+//	internal/tally          the checks: crossings, shares, drained processes, verdict
+//	backend.go              the Nacos and RocketMQ of the demo
+//	view.go, board.go       the output in the terminal; panel.go: in a browser
 package main
 
 import (
@@ -40,7 +42,7 @@ func main() {
 	}
 }
 
-// options are the command line.
+// options contains the command-line flags.
 type options struct {
 	fast     bool
 	nacos    string
@@ -105,8 +107,9 @@ func command(args []string) error {
 	return nil
 }
 
-// endWithInput ends the demo when a pipe at its standard input is closed, so that it never outlives who started it. One
-// that is closed from the beginning, as some build servers have it, means nothing.
+// endWithInput ends the demo when the pipe at its standard input is closed, so that the demo ends
+// with the program that has started it. A pipe that is closed from the start has no effect, because
+// some build servers use one.
 func endWithInput(cancel context.CancelCauseFunc) {
 	info, err := os.Stdin.Stat()
 	if err != nil || info.Mode()&os.ModeNamedPipe == 0 {

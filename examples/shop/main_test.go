@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }

@@ -16,17 +16,16 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/rlog"
 
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
-	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 )
 
-// Every order that is placed is a message, which each subscriber gets once:
+// Each placed order is a message. Every subscriber receives it once:
 //
-//	order ─── orders-placed ─┬─ inventory      in the channel: one group for each colour beside the base group, once
-//	                         │                 the operator has handed over
+//	order ─── orders-placed ─┬─ inventory      in the channel: one group for each colour in addition to the base
+//	                         │                 group, after the consumer group migration
 //	plain ─┘                 ├─ notification   in the channel
-//	                         └─ analytics      outside, so that it has its base group only
+//	                         └─ analytics      outside the channel, with a base group only
 const (
 	ordersTopic  = "orders-placed"
 	orderQueues  = 8
@@ -36,13 +35,13 @@ const (
 	retriesOfMsg = 2
 )
 
-// analytics only listens: it serves no calls.
+// analytics only receives messages and serves no calls.
 const analytics = "analytics"
 
-// subscribers are all services that get the messages.
+// subscribers lists all services that receive the messages.
 var subscribers = []string{"inventory", "notification", analytics}
 
-// prepareMessages makes the topic and one group for each subscriber.
+// prepareMessages creates the topic and one group for each subscriber.
 func prepareMessages(ctx context.Context, admin *rmq.Admin) error {
 	if err := admin.EnsureTopic(ctx, ordersTopic, orderQueues); err != nil {
 		return err
@@ -55,8 +54,8 @@ func prepareMessages(ctx context.Context, admin *rmq.Admin) error {
 	return nil
 }
 
-// handOver gives the subscribers of the shop's channel a group for each colour, while messages flow. It is what
-// `bluegreen mq prepare shop` and `bluegreen mq commit shop` do.
+// handOver migrates the subscribers in the shop's channel to one group for each colour, while
+// messages are sent. `bluegreen mq prepare shop` and `bluegreen mq commit shop` do the same.
 func handOver(ctx context.Context, estate handover.Estate, brokers handover.Broker, tell func(handover.Event)) error {
 	h := handover.New(estate, brokers, handover.WithTimeout(waitLimit), handover.WithPoll(pollEvery), handover.WithObserver(tell))
 	channel := handover.Target{Channel: shop}
@@ -67,52 +66,47 @@ func handOver(ctx context.Context, estate handover.Estate, brokers handover.Brok
 	return err
 }
 
-// messaging is what a process has of RocketMQ. The zero value has nothing.
+// messaging contains the RocketMQ producer of a process. The zero value has none.
 type messaging struct {
-	orders *orderSender // of order
-	runner *mq.Runner   // of subscribers
+	orders *orderSender // only in the service order
 }
 
-// installMessages lets a service send, or handle, the orders that are placed. Beside the client's own lines it is one
-// line for a producer, and a driver in place of a consumer.
+// installMessages adds the producer or consumer of placed orders to a service. The SDK needs one
+// line for each; the other lines belong to the RocketMQ client.
 func installMessages(ctx context.Context, l *link, spec childSpec, report *reporter) (m messaging, err error) {
 	if spec.Service != "order" && !slices.Contains(subscribers, spec.Service) {
 		return m, nil
 	}
 	quietRocketMQ()
-	history := mq.Follow(l.client)
-	messages := rmq.New(l.tracer, rmq.WithHistory(history.History))
 	if spec.Service == "order" {
 		p, err := newProducer(spec)
 		if err != nil {
 			return m, err
 		}
 		l.atEnd("rocketmq", func(context.Context) error { return p.Shutdown() })
-		m.orders = newOrderSender(messages.Producer(p), report)
+		m.orders = newOrderSender(rmq.Producer(l.app, p), report)
 	}
 	if !slices.Contains(subscribers, spec.Service) {
 		return m, nil
 	}
-	driver, err := messages.Driver(rmq.Config{
-		Group: spec.Service, NameServers: []string{spec.NameServer},
-		Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
-	})
+	c, err := rmq.NewPushConsumer(l.app, consumer.WithNameServer([]string{spec.NameServer}), consumer.WithGroupName(spec.Service),
+		consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
 	if err != nil {
 		return m, err
 	}
-	if err := driver.Subscribe(ordersTopic, consumer.MessageSelector{}, handleOrders(report)); err != nil {
+	if err := c.Subscribe(ordersTopic, consumer.MessageSelector{}, handleOrders(report)); err != nil {
 		return m, err
 	}
-	if m.runner, err = driver.Run(history); err != nil {
+	if err := c.Start(); err != nil {
 		return m, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
-	return m, m.runner.Ready(ctx)
+	return m, c.Ready(ctx)
 }
 
-// handleOrders is the business of a subscriber. Nothing in it knows of colours; that it reports its group is for the
-// referee.
+// handleOrders is the business logic of a subscriber. It does not depend on colours. It reports its
+// group only for the checks of the demo.
 func handleOrders(report *reporter) rmq.Handler {
 	return func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		c, ok := primitive.GetConsumerCtx(ctx)
@@ -137,7 +131,7 @@ func newProducer(spec childSpec) (rocketmq.Producer, error) {
 	return p, p.Start()
 }
 
-// orderSender sends orders that were placed.
+// orderSender sends placed orders.
 type orderSender struct {
 	producer rocketmq.Producer
 	report   *reporter
@@ -148,7 +142,7 @@ func newOrderSender(p rocketmq.Producer, report *reporter) *orderSender {
 	return &orderSender{producer: p, report: report}
 }
 
-// send sends one order, in the context of its request.
+// send sends one order in the context of its request.
 func (s *orderSender) send(ctx context.Context) error {
 	if s == nil {
 		return nil
@@ -165,7 +159,7 @@ func (s *orderSender) send(ctx context.Context) error {
 	return fmt.Errorf("%s: %w", ordersTopic, err)
 }
 
-// try makes one attempt. The client gives up at once on a broker that says it is busy.
+// try makes one attempt. The client does not retry if a broker reports that it is busy.
 func (s *orderSender) try(ctx context.Context, key string) error {
 	res, err := s.producer.SendSync(ctx, primitive.NewMessage(ordersTopic, []byte("{}")).WithKeys([]string{key}))
 	if err == nil && res.Status != primitive.SendOK {
@@ -174,7 +168,7 @@ func (s *orderSender) try(ctx context.Context, key string) error {
 	return err
 }
 
-// runSubscriber is a process that only handles messages.
+// runSubscriber runs a process that only handles messages.
 func runSubscriber(ctx context.Context, spec childSpec) error {
 	link, err := follow(spec)
 	if err != nil {
@@ -188,7 +182,7 @@ func runSubscriber(ctx context.Context, spec childSpec) error {
 	return untilStopped(ctx, link, report, nil)
 }
 
-// quietRocketMQ keeps the client from logging every queue's offset every few seconds.
+// quietRocketMQ stops the client from logging the offsets of all queues every few seconds.
 func quietRocketMQ() { rlog.SetLogLevel("error") }
 
 // delivery is one message in a handler.

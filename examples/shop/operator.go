@@ -10,15 +10,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// How long the operator waits on a laptop, where a call takes milliseconds. The defaults are longer.
+// Waits of the operator, for a computer on which a call takes milliseconds. The defaults are
+// longer.
 const (
-	settleTime = time.Second      // the longest that a request may be under way
+	settleTime = time.Second      // maximum duration of a request
 	quietTime  = 2 * time.Second  // before a certificate
-	waitLimit  = 90 * time.Second // for everybody to follow
+	waitLimit  = 90 * time.Second // until all processes follow the rules
 	pollEvery  = 250 * time.Millisecond
 )
 
-// openOperator returns the store that moves the channels, and what closes it.
+// openOperator returns the store that controls the channels, and a function that closes it.
 func openOperator(b *backend, published func(time.Time), on func(store.Event)) (*store.Store, func(context.Context) error, error) {
 	n, err := nacos.Open(nacos.Config{Address: b.addr, Group: b.rulesGroup, CacheDir: b.dir})
 	if err != nil {
@@ -32,11 +33,12 @@ func openOperator(b *backend, published func(time.Time), on func(store.Event)) (
 	}
 	s := store.New(watched{n, published},
 		store.WithAuthor("examples/shop"), store.WithReplicas(replicas), store.WithPoll(pollEvery),
-		store.WithSettle(settleTime), store.WithQuiet(quietTime), store.WithTimeout(waitLimit), store.WithObserver(on))
+		store.WithSettle(settleTime), store.WithQuiet(quietTime), store.WithTimeout(waitLimit), store.WithPatience(waitLimit), store.WithObserver(on))
 	return s, n.Close, nil
 }
 
-// watched is a backend that tells when a channel's rules were published, by the time before the publish.
+// watched is a backend that reports each publish of a channel's rules, with the time before the
+// publish.
 type watched struct {
 	store.Backend
 	published func(time.Time)

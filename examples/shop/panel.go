@@ -10,15 +10,16 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web"
-	"github.com/bluegreen-go/bluegreen/internal/webjob"
-	"github.com/bluegreen-go/bluegreen/internal/webmq"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webjob"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webmq"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webregistry"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// panel shows the release in a browser. What the demo says to it itself, and what you say there, come to the same runner.
+// panel shows the release in a browser. The demo and the user of the panel control the same runner.
 type panel struct {
 	address string
 	web     *web.Panel
@@ -37,7 +38,8 @@ func openPanel(ctx context.Context, address string, s *store.Store, brokers hand
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	w, err := web.New(s, web.WithTraffic(d.traffic), web.WithJobs(webjob.List(s.Rules, jobs)),
+	records := &webregistry.Records{Nacos: nacos.Config{Address: d.backend.addr}, Group: d.backend.registryGroup}
+	w, err := web.New(s, web.WithTraffic(d.traffic), web.WithExplain(webregistry.Explainer(s, records.Instances).Explain), web.WithJobs(webjob.List(s.Rules, jobs)),
 		web.WithMessages(webmq.List(s, brokers)), web.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		return nil, errors.Join(err, l.Close(), jobs.Close(ctx))
@@ -57,7 +59,7 @@ func (p *panel) close() error {
 	return errors.Join(err, p.jobs.Close(context.Background()))
 }
 
-// traffic is what the referee has seen of calls, and what the SDK says of those that left their colour.
+// traffic returns the calls that the demo has counted, and the crossings that the SDK has counted.
 func (d *demo) traffic(context.Context) (t web.Traffic, err error) {
 	for _, e := range d.collect.Edges() {
 		t.Edges = append(t.Edges, web.Edge{From: e.From, To: e.To, Calls: e.Calls, Neutral: e.Neutral, Crossed: e.Crossed})

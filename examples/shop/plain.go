@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 )
 
-// runPlain is a caller that has never heard of colours: plain dubbo-go, which follows what the registry says. It calls
-// order at a low, constant rate, one purchase in four.
+// runPlain runs a caller without the SDK: plain dubbo-go, which follows only the registry. It calls
+// order at a low, constant rate. One call in four is a purchase.
 func runPlain(ctx context.Context, spec childSpec) error {
 	ins, err := newInstance(spec, dubbo.WithShutdown(graceful_shutdown.WithoutInternalSignal()))
 	if err != nil {
@@ -29,7 +29,7 @@ func runPlain(ctx context.Context, spec childSpec) error {
 		return err
 	}
 	defer func() { _ = producer.Shutdown() }()
-	placed := newOrderSender(producer, report) // stamped by nobody: its messages are the base groups'
+	placed := newOrderSender(producer, report) // its messages have no colour, so the base groups handle them
 	reporting, stop := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	wg.Go(func() { report.run(reporting, nil) })
@@ -55,7 +55,7 @@ func runPlain(ctx context.Context, spec childSpec) error {
 	}
 }
 
-// plainly makes one call. It is not cut short when the process is told to stop: a call that was begun ends.
+// plainly makes one call. The call continues when the process is told to stop.
 func plainly(order *stub, operation string) *plainCall {
 	text, err := order.Call(context.Background(), operation)
 	if err != nil {

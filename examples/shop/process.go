@@ -17,11 +17,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// keptLines is how much of a child's output is kept for error messages.
+// keptLines is the number of output lines of a child that are kept for error messages.
 const keptLines = 12
 
-// process is a child of the demo. It ends when its standard input is closed, so none outlives the demo; on Linux the
-// kernel sees to that as well. Its methods may be called concurrently.
+// process is a child of the demo. It ends when its standard input is closed, and therefore together
+// with the demo. On Linux, the kernel ensures this, too. Its methods may be called concurrently.
 type process struct {
 	spec    childSpec
 	color   sdk.Color
@@ -31,16 +31,16 @@ type process struct {
 	stdin   io.WriteCloser
 	ready   chan struct{}
 	done    chan struct{}
-	err     error        // valid once done is closed
-	served  atomic.Int64 // calls that it received
+	err     error        // valid after done is closed
+	served  atomic.Int64 // number of received calls
 
 	mu       sync.Mutex
 	stopping bool
-	lines    []string // the last ones, or the first ones of a crash
+	lines    []string // the last lines, or the first lines of a crash
 	crashed  bool
 }
 
-// startProcess starts a child. on is called with each of its events, by one goroutine.
+// startProcess starts a child. on is called with each of its events, from a single goroutine.
 func startProcess(exe string, spec childSpec, color sdk.Color, version string, on func(*process, event)) (*process, error) {
 	text, err := json.Marshal(spec)
 	if err != nil {
@@ -73,8 +73,8 @@ func startProcess(exe string, spec childSpec, color sdk.Color, version string, o
 	return p, nil
 }
 
-// wait starts the child and waits for it on one thread: the signal at the parent's death is tied to the thread that
-// started the child.
+// wait starts the child and waits for its end on the same thread. The kernel sends the signal at
+// the parent's death when the thread that started the child ends.
 func (p *process) wait(started chan<- error, output io.Closer) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -86,12 +86,12 @@ func (p *process) wait(started chan<- error, output io.Closer) {
 	started <- nil
 	p.err = p.cmd.Wait()
 	if errors.Is(p.err, exec.ErrWaitDelay) {
-		p.err = nil // it ended well; only its last output was cut off
+		p.err = nil // the child ended normally; only its last output was lost
 	}
 	close(p.done)
 }
 
-// read takes the child's output apart.
+// read separates the events from the other output of the child.
 func (p *process) read(r io.Reader, on func(*process, event)) {
 	in := bufio.NewReaderSize(r, 1<<16)
 	isReady := false
@@ -116,7 +116,7 @@ func (p *process) keep(line string) {
 	if p.spec.Verbose {
 		fmt.Fprintf(os.Stderr, "%s: %s\n", p.name(), line)
 	}
-	if strings.Contains(line, "INFO") { // dubbo-go, before its logger is configured
+	if strings.Contains(line, "INFO") { // dubbo-go logs this before its logger is configured
 		return
 	}
 	p.mu.Lock()
@@ -125,7 +125,7 @@ func (p *process) keep(line string) {
 	case crash && !p.crashed:
 		p.crashed, p.lines = true, nil
 	case p.crashed && len(p.lines) == 2*keptLines:
-		return // the first lines say why
+		return // the first lines contain the reason
 	}
 	p.lines = append(p.lines, line)
 	if !p.crashed {
@@ -133,7 +133,7 @@ func (p *process) keep(line string) {
 	}
 }
 
-// stop tells the child to end and waits for it; a child that does not end in time is killed.
+// stop stops the child and waits for its end. A child that does not end in time is killed.
 func (p *process) stop() error {
 	p.mu.Lock()
 	p.stopping = true
@@ -154,14 +154,15 @@ func (p *process) stop() error {
 	return nil
 }
 
-// isStopping reports whether the child was told to end.
+// isStopping reports whether stop was called.
 func (p *process) isStopping() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.stopping
 }
 
-// failure says how the child ended, with the last lines of its output. The child must be done.
+// failure returns an error with the exit status and the last output lines of the child. The child
+// must have ended.
 func (p *process) failure() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -4,5 +4,5 @@ package main
 
 import "syscall"
 
-// dieWithParent has nothing to add to the end of standard input here.
+// dieWithParent has no effect on this system: a child ends when its standard input is closed.
 func dieWithParent() *syscall.SysProcAttr { return nil }

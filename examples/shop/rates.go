@@ -6,7 +6,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// rates turns the processes' call counts into calls a second, over the last second or so. The zero value is ready.
+// rates computes calls per second from the counters of the processes, over about the last second.
+// The zero value is ready to use.
 type rates struct {
 	seen map[*process]reading
 }
@@ -17,7 +18,7 @@ type reading struct {
 	rate float64
 }
 
-// rows returns the process board.
+// rows returns the rows of the process table.
 func (r *rates) rows(procs []*process, now time.Time) []row {
 	next := map[*process]reading{}
 	var rows []row
@@ -49,7 +50,7 @@ func (r *rates) read(p *process, now time.Time) reading {
 	return last
 }
 
-// isReady reports whether the child has said that it serves.
+// isReady reports whether the child has reported that it serves.
 func (p *process) isReady() bool {
 	select {
 	case <-p.ready:

@@ -18,7 +18,7 @@ func jobsLine(j tally.Jobs) string {
 		j.Fires, j.Starts, j.Missed, j.Doubles, j.OnDrained, j.OldTokens)
 }
 
-// verdictLines is the verdict for people.
+// verdictLines returns the verdict as text.
 func verdictLines(v tally.Verdict) []string {
 	lines := []string{"", "step                                  channel   wanted blue   measured       interval        roots"}
 	for _, s := range v.Samples {

@@ -10,19 +10,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// action is what the operator does in a step.
+// action is the action of the operator in a step.
 type action string
 
 // The actions.
 const (
-	activate action = "activate" // start the release: traffic is coloured, 1:1
-	share    action = "share"    // set how new requests split
-	closing  action = "close"    // take a colour out; ends with its certificate
+	activate action = "activate" // start the release with a share of 1:1
+	share    action = "share"    // set the split of new requests
+	closing  action = "close"    // drain a colour; ends with its certificate
 	deploy   action = "deploy"   // replace the processes of a drained colour
-	open     action = "open"     // bring a colour back in, without a share
-	watch    action = "watch"    // look at the orders until the fault of the new version shows
-	abort    action = "abort"    // take a colour back at once; ends with its certificate
-	promote  action = "promote"  // the colour runs everything from now on
+	open     action = "open"     // return a colour to service, without a share
+	watch    action = "watch"    // check the orders until the fault of the new version appears
+	abort    action = "abort"    // drain a colour immediately; ends with its certificate
+	promote  action = "promote"  // set a colour to stage full
 	finish   action = "finish"   // end the release
 )
 
@@ -30,17 +30,18 @@ const (
 type step struct {
 	title   string
 	do      action
-	color   sdk.Color         // of close, deploy, open, abort, promote
-	version string            // of deploy
-	share   sdk.PerColor[int] // after the step, where it changes
-	sample  bool              // measure the share when the step is done
-	person  bool              // a person lets the next step begin
+	color   sdk.Color         // for close, deploy, open, abort and promote
+	version string            // for deploy
+	share   sdk.PerColor[int] // after the step, if it changes
+	sample  bool              // measure the share at the end of the step
+	person  bool              // an operator must start the next step
 }
 
 func split(blue, green int) sdk.PerColor[int] { return sdk.PerColor[int]{Blue: blue, Green: green} }
 
-// planFile is the release, as the operator has written it down: drain blue, deploy there, try it with little traffic, go
-// over to blue, deploy on green, and share again. A person lets each step of the share end.
+// planFile is the plan of the release: drain blue, deploy new code there, test it with a small
+// share, shift traffic to blue, deploy on green, and share the traffic again. An operator ends each
+// step of the share.
 const planFile = `apiVersion: bluegreen/v1
 channel: shop
 release: demo
@@ -50,8 +51,9 @@ deploy: {command: the demo replaces the processes itself, timeout: 3m}
 ramp:   {steps: [5, 20, 50], manual: true}
 `
 
-// release is what happens if the first version is faulty: it shows while the new code has little traffic, the release is
-// aborted, and goes on from the deployment with the hotfix.
+// release returns the steps of a release with a faulty first version. The fault appears while the
+// new code has a small share. The release is aborted and continues with the deployment of the
+// hotfix.
 func release() ([]step, error) {
 	p, err := plan.Parse(planFile)
 	if err != nil {
@@ -68,7 +70,7 @@ func release() ([]step, error) {
 	return append(all, script(steps[code:], hotfix)...), nil
 }
 
-// script is what the demo has to do at each step of a plan.
+// script returns the actions of the demo for the steps of a plan.
 func script(steps []plan.Step, version string) (all []step) {
 	for _, s := range steps {
 		next := step{title: fmt.Sprintf("%s: %s", s.Phase, s), color: s.Color, version: version}
@@ -79,7 +81,7 @@ func script(steps []plan.Step, version string) (all []step) {
 			next.title, next.do, next.share, next.sample, next.person = string(s.Phase), share, s.Share, true, s.Manual
 		case plan.Close:
 			next.do = closing
-			if s.Phase == plan.Draining { // which takes the last of the share as well
+			if s.Phase == plan.Draining { // it also removes the rest of the share
 				next.share, next.sample = none(s.Color), true
 			}
 		case plan.DeployTo:
@@ -90,7 +92,7 @@ func script(steps []plan.Step, version string) (all []step) {
 			next.do = promote
 		case plan.Finish:
 			next.do = finish
-		case plan.Person: // the demo has looked at the orders before
+		case plan.Person: // the demo has already checked the orders
 			continue
 		}
 		all = append(all, next)
@@ -98,12 +100,12 @@ func script(steps []plan.Step, version string) (all []step) {
 	return all
 }
 
-// none is a share of nothing for a colour.
+// none returns a share in which a colour gets no requests.
 func none(c sdk.Color) sdk.PerColor[int] { return sdk.Both(1).With(c, 0) }
 
-// expect is what a complete run has done.
+// expect returns the expected results of a complete run.
 func expect(steps []step) tally.Expect {
-	e := tally.Expect{Faulty: faulty, Steps: 1, Messages: true, Jobs: true} // one sample is that of the second channel
+	e := tally.Expect{Faulty: faulty, Steps: 1, Messages: true, Jobs: true} // the second channel has one sample
 	for _, s := range steps {
 		if s.sample {
 			e.Steps++
@@ -119,24 +121,25 @@ func expect(steps []step) tally.Expect {
 	return e
 }
 
-// pace is how fast the release is played.
+// pace contains the speed of the release.
 type pace struct {
-	rate   int           // requests a second
-	every  int           // every that many is a purchase
-	roots  int           // requests that a share is measured by
-	hold   time.Duration // least time of a step whose share is measured
-	settle time.Duration // between two settlements
+	rate   int           // requests per second while they are measured
+	idle   int           // requests per second at other times
+	every  int           // one of this many requests is a purchase
+	roots  int           // minimum number of requests to measure a share
+	hold   time.Duration // minimum duration of a step whose share is measured
+	settle time.Duration // time between two settlements
 }
 
 var (
-	normal = pace{rate: 450, every: 12, roots: 2100, hold: 4 * time.Second, settle: 5 * time.Second}
-	fast   = pace{rate: 600, every: 14, roots: 2000, hold: 0, settle: 5 * time.Second}
+	normal = pace{rate: 450, idle: 450, every: 12, roots: 2100, hold: 4 * time.Second, settle: 5 * time.Second}
+	fast   = pace{rate: 600, idle: 200, every: 14, roots: 2000, hold: 0, settle: 5 * time.Second}
 )
 
-// besideServers leaves room for real servers, which are likely to run on this machine:
-// they need far more of it than those in the process.
+// besideServers returns a slower pace for runs with real servers. They probably run on the same
+// machine and need much more CPU time than those in the process.
 func (p pace) besideServers() pace {
-	p.rate /= 2
+	p.rate, p.idle = 150, 30
 	p.settle = 15 * time.Second
 	return p
 }

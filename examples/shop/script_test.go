@@ -16,8 +16,9 @@ func released(t *testing.T) []step {
 	return steps
 }
 
-// TestReleaseIsLegal plays the script on the pure steps of control/store: each is allowed where it stands, every colour
-// is out when it is deployed, and both colours end with the same version.
+// TestReleaseIsLegal applies the script to the pure functions of control/store. Each step must be
+// allowed in its state, each colour must be at stage out for its deployment, and both colours must
+// end with the same version.
 func TestReleaseIsLegal(t *testing.T) {
 	ch := &sdk.Channel{APIVersion: sdk.APIVersion, Name: shop, Revision: 1, State: sdk.Idle, WhenEmpty: sdk.UseOther, Services: servicesOf(shop)}
 	versions := sdk.Both(stable)
@@ -46,7 +47,7 @@ func TestReleaseIsLegal(t *testing.T) {
 	}
 }
 
-// legally takes a channel through the publishes of a step.
+// legally applies the changes of a step to a channel.
 func legally(ch *sdk.Channel, s step) (*sdk.Channel, error) {
 	type publish func(*sdk.Channel) (*sdk.Channel, error)
 	of := func(f func(*sdk.Channel, sdk.Color) (*sdk.Channel, error)) publish {
@@ -70,13 +71,13 @@ func legally(ch *sdk.Channel, s step) (*sdk.Channel, error) {
 	return ch, nil
 }
 
-// TestExpect: what a run has to show follows from the script.
+// TestExpect checks that the expected results match the script.
 func TestExpect(t *testing.T) {
 	e := expect(released(t))
 	if e.Certificates != 3 || e.Aborts != 1 || e.Faulty != faulty {
 		t.Errorf("expect %+v, want 3 certificates and 1 abort", e)
 	}
-	shares := 1 // the second channel's
+	shares := 1 // that of the second channel
 	for _, s := range released(t) {
 		if s.share != (sdk.PerColor[int]{}) {
 			shares++
@@ -90,7 +91,7 @@ func TestExpect(t *testing.T) {
 	}
 }
 
-// TestPrice: only the faulty version is wrong.
+// TestPrice checks that only the faulty version computes a wrong total.
 func TestPrice(t *testing.T) {
 	for version, want := range map[string]bool{stable: true, faulty: false, hotfix: true} {
 		if right := orderTotal(version) == price; right != want {

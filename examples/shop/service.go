@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// runService is a process of one service: a provider, and a consumer of the services below.
+// runService runs a process of a service. It is a provider, and a consumer of the services below
+// it.
 func runService(ctx context.Context, spec childSpec) error {
 	link, err := install(spec)
 	if err != nil {
@@ -50,7 +51,8 @@ func runService(ctx context.Context, spec childSpec) error {
 	return untilStopped(ctx, link, report, served)
 }
 
-// untilStopped reports what the process sees until ctx is done, and stops it in order.
+// untilStopped sends reports until ctx ends or the server fails, and then stops the process in
+// order.
 func untilStopped(ctx context.Context, link *link, report *reporter, served <-chan error) error {
 	reporting, stop := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
@@ -61,13 +63,13 @@ func untilStopped(ctx context.Context, link *link, report *reporter, served <-ch
 	case err = <-served:
 		err = fmt.Errorf("the server ended by itself: %w", err)
 	}
-	err = errors.Join(err, link.stop()) // calls may still come in while it stops
+	err = errors.Join(err, link.stop()) // the process may still receive calls while it stops
 	stop()
 	wg.Wait()
 	return err
 }
 
-// waitPort waits until something listens on the port.
+// waitPort waits until a server listens on the port.
 func waitPort(ctx context.Context, port int, served <-chan error) error {
 	addr := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
 	ctx, cancel := context.WithTimeout(ctx, startLimit)

@@ -6,27 +6,28 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// Every few seconds order settles with payment. That is a timed job of eight items, which the processes of order share out
-// among them; on a drained colour none may begin. A real one would fire less often: here the release has to meet many.
+// Every few seconds, order settles with payment. This is a timed job with eight shards, which the
+// processes of order share. On a drained colour no shard may start. A real job would run less
+// often; the demo needs many runs during the release.
 const (
 	settlement      = "settlement"
 	settler         = "order" // the service that runs it
 	settlementItems = 8
 )
 
-// settlementOf is the job as the referee wants it.
+// settlementOf returns the description of the job for the checks.
 func settlementOf(every time.Duration) tally.Job {
 	return tally.Job{Name: settlement, Service: settler, Items: settlementItems, Every: every}
 }
 
-// installSettlement lets a process of order run its part of the job. The coordinator is how the processes agree on who runs
-// which item: by documents in Nacos, beside the rules.
+// installSettlement adds the job to a process of order. The processes use the coordinator to agree
+// on the shards that each of them runs. It stores documents in Nacos.
 func installSettlement(l *link, spec childSpec, below map[string]*stub, report *reporter) error {
 	if spec.Service != settler {
 		return nil
@@ -41,8 +42,8 @@ func installSettlement(l *link, spec childSpec, below map[string]*stub, report *
 	return err
 }
 
-// settle is the business of an item. It passes its context on, and that is all it does for the colours: the calls keep to
-// that of this process. What it reports is for the referee.
+// settle returns the business logic of a shard. It only needs to pass its context on: its calls
+// then stay on the colour of this process. The reports are for the checks of the demo.
 func settle(version string, below map[string]*stub, report *reporter) job.Func {
 	return func(ctx context.Context, item job.Item) error {
 		run := tally.Run{Entry: joblog.Entry{

@@ -5,7 +5,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The channels. The release runs in shop; finance is a second one, further down, that has its own shares all the while.
+// The channels. The release runs in shop. finance is a second channel with its own share during the
+// whole run.
 const (
 	shop    = "shop"
 	finance = "finance"
@@ -14,42 +15,43 @@ const (
 // The versions of the shop's services that the release deploys.
 const (
 	stable = "1.0"
-	faulty = "2.0" // gives the discount twice: no request fails, but orders are too cheap
+	faulty = "2.0" // applies the discount twice: no request fails, but the orders are too cheap
 	hotfix = "2.1"
 )
 
-// What an order costs, in cents.
+// Prices of an order in cents.
 const (
 	listPrice = 5000
 	discount  = 800
 	price     = listPrice - discount
 )
 
-// perColor is how many processes a colour of a service has.
+// perColor is the number of processes for each colour of a service.
 const perColor = 2
 
-// service is one kind of process that serves calls.
+// service is a service that receives calls.
 type service struct {
 	name    string
-	channel string // "": outside all channels, so that it has no colours
+	channel string // "" if the service is in no channel and has no colours
 }
 
-// services are all services, the callees first.
+// services lists all services, callees first.
 var services = []service{
 	{"ledger", finance}, {"notification", shop}, {"inventory", shop}, {"pricing", ""}, {"payment", shop}, {"order", shop},
 }
 
-// call is a call that a service makes for a request.
+// call is a call to an operation of a service.
 type call struct{ service, operation string }
 
-// The operations that the gateway asks of order. A quote ends there: it shows the share at small cost. A purchase goes
-// through the whole shop.
+// The operations of order that the gateway calls. A quote calls no other service; it measures the
+// share at low cost. A purchase passes through the whole shop.
 const (
 	quote    = "quote"
 	purchase = "purchase"
 )
 
-// calls says what each service calls for an operation; all calls of one operation are made in parallel.
+// calls lists the calls that each service makes for an operation. All calls of one operation run in
+// parallel.
 //
 //	gateway ─ order ─┬─ payment ───┬─ ledger
 //	                 │             └─ notification ─ ledger
@@ -81,7 +83,7 @@ func callees(caller string) (names []string) {
 	return names
 }
 
-// servicesOf lists the services of a channel.
+// servicesOf returns the services of a channel.
 func servicesOf(channel string) (names []string) {
 	for _, s := range services {
 		if s.channel == channel {
@@ -91,7 +93,7 @@ func servicesOf(channel string) (names []string) {
 	return names
 }
 
-// colorsOf lists the colours that a service's processes have.
+// colorsOf returns the colours of a service's processes.
 func (s service) colorsOf() []sdk.Color {
 	if s.channel == "" {
 		return []sdk.Color{sdk.Neutral}
@@ -99,7 +101,7 @@ func (s service) colorsOf() []sdk.Color {
 	return sdk.Colors[:]
 }
 
-// channelsOf is the topology as the referee wants it.
+// channelsOf returns the channels of the services for the checks.
 func channelsOf() tally.Channels {
 	c := tally.Channels{}
 	for _, s := range services {
@@ -110,7 +112,7 @@ func channelsOf() tally.Channels {
 	return c
 }
 
-// orderTotal is what a version of order asks for an order.
+// orderTotal returns the total of an order in a version of the service order.
 func orderTotal(version string) int {
 	if version == faulty {
 		return listPrice - 2*discount

@@ -9,23 +9,23 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/triple/triple_protocol"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/bluegreen-go/bluegreen/internal/dial"
+	"github.com/bluegreen-go/bluegreen/internal/test/dial"
 )
 
-// This file is what protoc-gen-go-triple would generate, written by hand once for all services of the shop: each has one
-// method, Call, from text to text.
+// protoc-gen-go-triple would generate this code. Here it is written once for all services of the
+// shop: each of them has one method, Call, with a text as argument and reply.
 
 const method = "Call"
 
-// interfaceOf is the name of a service's interface.
+// interfaceOf returns the name of a service's interface.
 func interfaceOf(service string) string { return "demo.shop." + service }
 
-// handler serves one service's interface.
+// handler serves the interface of a service.
 type handler interface {
 	Call(ctx context.Context, operation *wrapperspb.StringValue) (*wrapperspb.StringValue, error)
 }
 
-// serviceInfo describes a service's interface to the server.
+// serviceInfo describes the interface of a service for the server.
 func serviceInfo(service string) *common.ServiceInfo {
 	return &common.ServiceInfo{
 		InterfaceName: interfaceOf(service),
@@ -60,7 +60,7 @@ func newStub(cli *client.Client, service string, opts ...client.ReferenceOption)
 	return &stub{conn}, nil
 }
 
-// Call asks the service for the operation.
+// Call calls an operation of the service.
 func (s *stub) Call(ctx context.Context, operation string) (string, error) {
 	reply := new(wrapperspb.StringValue)
 	if err := s.conn.CallUnary(ctx, []any{wrapperspb.String(operation)}, reply, method); err != nil {

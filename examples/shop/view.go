@@ -13,19 +13,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 )
 
-// redrawEvery is how often a terminal is redrawn.
+// redrawEvery is the interval at which a terminal is redrawn.
 const redrawEvery = 250 * time.Millisecond
 
-// keptEvents is how many events of the operator are on the screen.
+// keptEvents is the number of operator events on the screen.
 const keptEvents = 4
 
-// A line that is too long for the terminal must not become two, or the next frame would not cover the last one.
+// These sequences switch off line wrapping. A wrapped line would increase the height of a frame,
+// and the next frame would not cover it completely.
 const (
 	wrapOff = "\x1b[?7l"
 	wrapOn  = "\x1b[?7h"
 )
 
-// view shows the run: a screen that is redrawn in place on a terminal, else one line for each thing that happens.
+// view shows the run. On a terminal it redraws the screen in place; otherwise it prints one line
+// for each event.
 type view struct {
 	out   io.Writer
 	demo  *demo
@@ -38,10 +40,10 @@ type view struct {
 	where  string
 	began  time.Time
 	steps  []step
-	now    int       // the present step, from 1; 0: preparing
-	since  time.Time // when it began
+	now    int       // number of the current step, from 1; 0 during the preparation
+	since  time.Time // start of the current step
 	events []string
-	height int // lines of the last frame
+	height int // number of lines of the last frame
 	rates  rates
 }
 
@@ -51,7 +53,7 @@ func newView(out *os.File, d *demo, verbose bool) *view {
 	return &view{out: out, demo: d, live: terminal && !verbose, end: make(chan struct{})}
 }
 
-// start begins to show a run.
+// start starts the output for a run.
 func (v *view) start(where string, steps []step) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -78,7 +80,7 @@ func (v *view) start(where string, steps []step) {
 	})
 }
 
-// close ends the redrawing; the last frame stays.
+// close stops redrawing. The last frame remains visible.
 func (v *view) close() {
 	v.once.Do(func() { close(v.end) })
 	v.ended.Wait()
@@ -87,7 +89,7 @@ func (v *view) close() {
 	v.live = false
 }
 
-// say shows something that is not about the run.
+// say shows a message that is not an event of the run.
 func (v *view) say(text string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -98,7 +100,7 @@ func (v *view) say(text string) {
 	v.where += ", " + text
 }
 
-// step shows that a step begins.
+// step shows the start of a step.
 func (v *view) step(n, of int, s step) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -112,14 +114,14 @@ func (v *view) step(n, of int, s step) {
 	v.now, v.since = n, time.Now()
 }
 
-// event shows what the operator's tool says.
+// event shows an event of the operator.
 func (v *view) event(e store.Event) {
 	if _, waiting := e.(store.Waiting); !waiting || v.live || v.demo.fleet.base.Verbose {
 		v.tell(e.String())
 	}
 }
 
-// handover shows what becomes of the messages' consumer groups.
+// handover shows the progress of the consumer group migration.
 func (v *view) handover(e handover.Event) {
 	if _, published := e.(handover.Published); published {
 		v.tell("messages: " + e.String())
@@ -141,7 +143,7 @@ func (v *view) line(format string, args ...any) {
 	fmt.Fprintf(v.out, "%6.1f s  "+format+"\n", append([]any{time.Since(v.began).Seconds()}, args...)...)
 }
 
-// draw replaces the last frame by a new one.
+// draw replaces the last frame.
 func (v *view) draw() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -162,7 +164,7 @@ func (v *view) draw() {
 	_, _ = io.WriteString(v.out, b.String())
 }
 
-// verdict shows how it ended.
+// verdict shows the verdict.
 func (v *view) verdict(verdict tally.Verdict) {
 	for _, l := range verdictLines(verdict) {
 		fmt.Fprintln(v.out, l)

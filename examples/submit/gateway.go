@@ -10,28 +10,29 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// gateway takes jobs and runs them.
+// gateway accepts jobs and runs them.
 type gateway struct {
-	client *sdk.Client
-	line   *line.Follower
+	app  *bluegreen.App
+	line *line.Follower
 }
 
 func startGateway(cfg nacos.Config) (*gateway, error) {
-	client, err := nacos.Start("submit", cfg, sdk.WithLastGoodFile(""), sdk.WithLogger(quiet))
+	app, err := bluegreen.Start("submit", bluegreen.WithNacos(cfg), bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(quiet)))
 	if err != nil {
 		return nil, err
 	}
-	return &gateway{client, line.Follow(client, name)}, nil
+	return &gateway{app, line.Follow(app.Client(), name)}, nil
 }
 
-func (g *gateway) close() error { return g.client.Shutdown(context.Background()) }
+func (g *gateway) close() error { return g.app.Stop() }
 
-// begin gives a job its engine.
+// begin selects the version of the engine for a job.
 func (g *gateway) begin(ctx context.Context, tenant string) (*line.Unit, error) {
 	return g.line.Begin(ctx, func(attribute string) (string, bool) { return tenant, attribute == "tenant" })
 }
@@ -43,8 +44,9 @@ func (g *gateway) submit(ctx context.Context, tenant string, done <-chan struct{
 		return err
 	}
 	defer unit.End()
-	// A real gateway starts unit.Value("home")+"/bin/spark-submit" here, and keeps unit.Pin() beside the job: if the
-	// gateway is restarted while the job runs on in the cluster, it goes on with line.Resume.
+	// A real gateway starts unit.Value("home")+"/bin/spark-submit" here and stores unit.Pin() with
+	// the job. If the gateway is restarted while the job runs in the cluster, it continues with
+	// line.Resume.
 	for {
 		version, err := os.ReadFile(filepath.Join(unit.Value("home"), "VERSION"))
 		if err != nil || string(version) != unit.Set {
@@ -62,7 +64,7 @@ func (g *gateway) submit(ctx context.Context, tenant string, done <-chan struct{
 
 var errLost = errors.New("it has lost its engine")
 
-// load has tenants submit short jobs all the time, until stop is called, which returns what went wrong.
+// load submits short jobs of random tenants until stop is called. stop returns the errors.
 func load(ctx context.Context, gateways []*gateway) (stop func() error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup

@@ -1,12 +1,12 @@
-// Command submit is the gateway of a batch engine: tenants submit jobs, and each job runs from begin to end on the
-// version of the engine that it was given first, while operators bring in the next one, go back, and take the old one
-// away.
+// Command submit is the gateway of a batch engine. Tenants submit jobs, and each job runs on one
+// version of the engine from start to end. At the same time, operators introduce the next version,
+// roll back, and remove old versions.
 //
 //	go run ./examples/submit
 //
-// It ends by itself within seconds, and exits with 0 only if no job changed its engine or lost it, and every version had
-// the tenants that it should have. gateway.go is what such a gateway needs. The engines are directories with a file that
-// says which version they are; Nacos is in this process.
+// It ends within seconds. The exit code is 0 only if no job changed or lost its engine, and each
+// version had the expected number of tenants. gateway.go is the code for such a gateway. The
+// engines are directories with a file that contains their version; Nacos runs in this process.
 package main
 
 import (
@@ -29,7 +29,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// name is that of the line.
+// name is the name of the line.
 const name = "spark"
 
 const (
@@ -37,7 +37,7 @@ const (
 	tenants  = 500
 )
 
-// quiet leaves the output to the demonstration.
+// quiet discards the logs, so that only the output of the demonstration is visible.
 var quiet = slog.New(slog.DiscardHandler)
 
 func main() {
@@ -69,7 +69,7 @@ func run(ctx context.Context, out io.Writer) (err error) {
 	}
 	defer func() { err = errors.Join(err, n.Close(context.Background())) }()
 	s := store.New(n, store.WithAuthor("operator"))
-	if err := s.SetJitter(ctx, 0); err != nil { // two gateways report: no delay is needed
+	if err := s.SetJitter(ctx, 0); err != nil { // only two gateways send reports, so no delay is needed
 		return err
 	}
 	d := &demo{ctx: ctx, out: out, dir: dir, lines: lines.New(s, lines.WithPoll(50*time.Millisecond), lines.WithSettle(300*time.Millisecond)), was: map[string]string{}}
@@ -90,17 +90,17 @@ func run(ctx context.Context, out io.Writer) (err error) {
 	return d.play()
 }
 
-// demo is the operator, and who looks whether all is as it should be.
+// demo is the operator. It also checks the results.
 type demo struct {
 	ctx      context.Context //nolint:containedctx // of the whole program
 	out      io.Writer
 	dir      string
 	lines    *lines.Lines
 	gateways []*gateway
-	was      map[string]string // what each tenant's last job ran on
+	was      map[string]string // version of each tenant's last job
 }
 
-// play brings in a version that has a fault, goes back, and brings in the next one.
+// play introduces a version with a fault, rolls back, and introduces the next one.
 func (d *demo) play() error {
 	stop := load(d.ctx, d.gateways)
 	nightly := make(chan error, 1)
@@ -126,17 +126,17 @@ func (d *demo) steps(nightly chan struct{}) error {
 	step(func() error { return d.add("3.5") })
 	move(lines.Swap("3.5", 0), "3.5", 0)
 	move(lines.Percent(20), "3.5", 20)
-	move(lines.Rollback(), "3.4", 100) // wrong sums
+	move(lines.Rollback(), "3.4", 100) // the new version computes wrong sums
 	step(func() error { return d.add("3.5.1") })
 	move(lines.Swap("3.5.1", 20), "3.5.1", 20)
 	move(lines.Percent(100), "3.5.1", 100)
 	step(func() error { return d.remove("3.5") })
-	time.AfterFunc(time.Second, func() { close(nightly) }) // the last job on the oldest version
+	time.AfterFunc(time.Second, func() { close(nightly) }) // end the last job on the oldest version
 	step(func() error { return d.remove("3.4") })
 	return errors.Join(errs...)
 }
 
-// add installs a version of the engine and puts it on the shelf.
+// add installs a version of the engine and adds it to the line.
 func (d *demo) add(version string) error {
 	home := filepath.Join(d.dir, "spark-"+version)
 	if err := os.Mkdir(home, 0o750); err != nil {
@@ -149,7 +149,7 @@ func (d *demo) add(version string) error {
 	return err
 }
 
-// remove takes a version away once nothing runs on it.
+// remove waits until nothing runs on a version and removes it.
 func (d *demo) remove(version string) error {
 	began := time.Now()
 	now, err := d.lines.Retire(d.ctx, name, version, time.Minute, lines.Over{})
@@ -160,7 +160,7 @@ func (d *demo) remove(version string) error {
 	return os.RemoveAll(filepath.Join(d.dir, "spark-"+version))
 }
 
-// expect has every tenant submit a job, and looks who runs on the version.
+// expect submits a job for each tenant and checks the number of tenants on the version.
 func (d *demo) expect(now *line.Line, version string, percent float64) error {
 	on := map[string]string{}
 	count := 0
@@ -180,7 +180,8 @@ func (d *demo) expect(now *line.Line, version string, percent float64) error {
 	d.was = on
 	_, _ = fmt.Fprintf(d.out, "revision %2d  %3d of %d tenants on %s, wanted are %v %%\n", now.Revision, count, tenants, version, percent)
 	want := tenants * percent / 100
-	if off := math.Abs(float64(count) - want); off > 4*math.Sqrt(want*(100-percent)/100) { // once in 16,000 times by chance
+	// A random deviation exceeds this limit once in 16,000 runs.
+	if off := math.Abs(float64(count) - want); off > 4*math.Sqrt(want*(100-percent)/100) {
 		return fmt.Errorf("%d of %d tenants are on %s, want about %.0f", count, tenants, version, want)
 	}
 	return nil

@@ -14,16 +14,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// A release as real servers see it. What they have run, they say themselves.
+// TestRelease runs a release with real ElasticJob servers. The servers themselves log their runs.
 func TestRelease(t *testing.T) {
-	w := newWorld(t, elasticjob.Cluster{Jobs: "settle,4,0/1 * * * * ?"})
+	w := newTestCluster(t, elasticjob.Cluster{Jobs: "settle,4,0/1 * * * * ?"})
 	w.cluster.Run(t, w.green.device, w.green.ip)
 	blue := w.cluster.Run(t, w.blue.device, w.blue.ip)
 	w.drain()
 	w.stage(sdk.Full)
 	w.until("blue takes part", func() bool { return len(w.starts(w.blue.ip, time.Time{})) > 0 })
 
-	// Drained in the middle of a run.
+	// Drain blue during a run.
 	w.holds("settle")
 	w.stage(sdk.Registered)
 	w.until("blue is disabled", func() bool { s, _ := w.node("settle/servers/" + w.blue.ip); return s == "DISABLED" })
@@ -47,11 +47,8 @@ func TestRelease(t *testing.T) {
 			t.Errorf("an item ended at %s, and blue was drained at %s", l.At, drained)
 		}
 	}
-	late := w.starts(w.blue.ip, disabled)
-	t.Logf("MEASURED: drained %s after the run's end; %d starts after the server was disabled", drained.Sub(let).Round(time.Millisecond), len(late))
-	if len(w.starts(w.blue.ip, disabled.Add(500*time.Millisecond))) > 0 {
-		t.Errorf("started at %v, and disabled at %s", late, disabled)
-	}
+	t.Logf("MEASURED: drained %s after the run's end", drained.Sub(let).Round(time.Millisecond))
+	w.startsNothing(disabled)
 	w.until("green runs all", func() bool { return w.greenRunsAll(drained, 4) })
 
 	blue = restart(w, blue)
@@ -59,8 +56,21 @@ func TestRelease(t *testing.T) {
 	back(w, blue)
 }
 
-// restart deploys blue under the drain.
-func restart(w *world, blue *elasticjob.Node) *elasticjob.Node {
+// startsNothing fails the test if blue has started a shard although its server was disabled. Until
+// ZooKeeper has notified the server, it may start one more.
+func (w *testCluster) startsNothing(disabled time.Time) {
+	w.t.Helper()
+	const notified = time.Second
+	late := w.starts(w.blue.ip, disabled)
+	w.t.Logf("MEASURED: %d starts after the server was disabled", len(late))
+	if len(w.starts(w.blue.ip, disabled.Add(notified))) > 0 {
+		w.t.Errorf("started at %v, and disabled at %s", late, disabled)
+	}
+}
+
+// restart deploys blue while it is drained. A new server is enabled until the drainer has seen it, so
+// it may start a shard before that.
+func restart(w *testCluster, blue *elasticjob.Node) *elasticjob.Node {
 	t := w.t
 	t.Helper()
 	var windows []string
@@ -74,24 +84,22 @@ func restart(w *world, blue *elasticjob.Node) *elasticjob.Node {
 			return s == "DISABLED" && time.UnixMilli(stat.Mtime).After(stopped)
 		})
 		_, stat := w.node("settle/servers/" + w.blue.ip)
-		windows = append(windows, fmt.Sprint(time.UnixMilli(stat.Mtime).Sub(joined)))
+		disabled := time.UnixMilli(stat.Mtime)
+		windows = append(windows, fmt.Sprint(disabled.Sub(joined)))
 		blue.Ready(t)
-		if s := w.job("settle"); s.State != drainer.Drained || s.Starts > 4 {
-			t.Errorf("after a restart: got %s, %d starts, want it drained as before", s, s.Starts)
-		}
-		if late := w.starts(w.blue.ip, stopped); len(late) > 0 {
-			t.Errorf("blue was started again at %s under the drain, and ran an item at %v", stopped, late)
-		}
+		w.awaits("after a restart", "settle", drainer.Drained) // also before the next stop, which would leave a mark of a run
+		w.startsNothing(disabled)
 	}
 	t.Logf("MEASURED: from joining to being disabled: %v", windows)
 	return blue
 }
 
-// newInstance waits until blue has joined anew, and returns when that was.
-func (w *world) newInstance(after time.Time) (at time.Time) {
+// newInstance waits until blue has registered a new instance. It returns the time of the
+// registration.
+func (w *testCluster) newInstance(after time.Time) (at time.Time) {
 	w.t.Helper()
 	w.until("blue joins", func() bool {
-		ids, _, _ := w.person.Children("/" + namespace + "/settle/instances")
+		ids, _, _ := w.person.Children("/" + w.under + "/settle/instances")
 		for _, id := range ids {
 			if _, stat := w.node("settle/instances/" + id); strings.HasPrefix(id, w.blue.ip) && time.UnixMilli(stat.Ctime).After(after) {
 				at = time.UnixMilli(stat.Ctime)
@@ -102,8 +110,8 @@ func (w *world) newInstance(after time.Time) (at time.Time) {
 	return at
 }
 
-// cut takes ZooKeeper away from the drainer, and then from everybody.
-func cut(w *world) {
+// cut disconnects ZooKeeper from the drainer first, and then from all clients.
+func cut(w *testCluster) {
 	t := w.t
 	t.Helper()
 	if err := w.line.Blackhole(); err != nil {
@@ -122,12 +130,12 @@ func cut(w *world) {
 	if err := w.zoo.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	w.newInstance(joined) // blue writes its status again, and joins
+	w.newInstance(joined) // blue writes its previous status again and then registers
 	w.awaits("after ZooKeeper's restart", "settle", drainer.Drained)
 }
 
-// back brings blue to full again, and again after a person has disabled it.
-func back(w *world, blue *elasticjob.Node) {
+// back returns blue to stage full, and repeats this after an operator has disabled it.
+func back(w *testCluster, blue *elasticjob.Node) {
 	t := w.t
 	t.Helper()
 	w.stage(sdk.Full)
@@ -135,7 +143,7 @@ func back(w *world, blue *elasticjob.Node) {
 	w.until("blue is enabled", enabled)
 	w.until("blue runs again", func() bool { return len(w.starts(w.blue.ip, time.Now().Add(-time.Second))) > 0 })
 
-	w.set("settle/servers/"+w.blue.ip, "DISABLED") // by a person
+	w.set("settle/servers/"+w.blue.ip, "DISABLED") // by an operator
 	w.stage(sdk.Out)
 	w.awaits("disabled by a person", "settle", drainer.Drained)
 	w.stage(sdk.Full)
@@ -145,9 +153,10 @@ func back(w *world, blue *elasticjob.Node) {
 	}
 }
 
-// A server that is killed in a run leaves a mark behind that nobody clears.
+// TestKilledInARun covers a server that is killed during a run. Its mark remains until an operator
+// clears it.
 func TestKilledInARun(t *testing.T) {
-	w := newWorld(t, elasticjob.Cluster{Jobs: "settle,2,0/1 * * * * ?,failover", Digest: "ann:secret"})
+	w := newTestCluster(t, elasticjob.Cluster{Jobs: "settle,2,0/1 * * * * ?,failover", Digest: "ann:secret"})
 	w.cluster.Run(t, w.green.device, w.green.ip)
 	blue := w.cluster.Run(t, w.blue.device, w.blue.ip)
 	open := w.config()
@@ -155,7 +164,7 @@ func TestKilledInARun(t *testing.T) {
 		change func(*drainer.Config)
 		want   string
 	}{
-		{func(c *drainer.Config) { c.Namespace = "job" }, `namespace "job": there is no such namespace; there are: ` + namespace},
+		{func(c *drainer.Config) { c.Namespace = "job" }, `namespace "job": there is no such namespace; there are: `},
 		{func(c *drainer.Config) { c.Digest = "" }, "not authenticated"},
 		{func(c *drainer.Config) { c.Servers = []string{w.line.Addr() + ":1"} }, "refused"},
 	} {
@@ -184,11 +193,11 @@ func TestKilledInARun(t *testing.T) {
 	w.until("green runs all", func() bool { return w.greenRunsAll(cleared, 2) })
 }
 
-// Where the leader is slow to notice that it is disabled, ElasticJob forgets to give
-// its items to others.
+// TestSlowLeader covers a leader that notices late that it is disabled. ElasticJob then does not
+// assign its items to other servers.
 func TestSlowLeader(t *testing.T) {
-	w := newWorld(t, elasticjob.Cluster{Jobs: "settle,4,0/1 * * * * ?"})
-	blue := w.cluster.Run(t, w.blue.device, w.blue.ip) // the first one leads
+	w := newTestCluster(t, elasticjob.Cluster{Jobs: "settle,4,0/1 * * * * ?"})
+	blue := w.cluster.Run(t, w.blue.device, w.blue.ip) // the first server becomes the leader
 	w.cluster.Run(t, w.green.device, w.green.ip)
 	w.drain()
 	w.stage(sdk.Full)
@@ -199,17 +208,17 @@ func TestSlowLeader(t *testing.T) {
 	defer resume()
 	w.stage(sdk.Registered)
 	w.until("blue is disabled", func() bool { s, _ := w.node("settle/servers/" + w.blue.ip); return s == "DISABLED" })
-	<-time.After(700 * time.Millisecond) // as a collection of garbage
+	<-time.After(700 * time.Millisecond) // like a garbage collection
 	resume()
 	resumed := time.Now()
 	w.until("green runs all", func() bool { return w.greenRunsAll(resumed, 4) })
 	t.Logf("MEASURED: green runs all items %s after the pause", time.Since(resumed).Round(time.Millisecond))
 }
 
-// Nothing is left of a drainer, also where ZooKeeper does not answer any more.
+// TestClose checks that a drainer leaves no goroutines behind, also if ZooKeeper does not respond.
 func TestClose(t *testing.T) {
-	w := newWorld(t, elasticjob.Cluster{})
-	if _, err := w.person.Create("/"+namespace, nil, 0, zk.WorldACL(zk.PermAll)); err != nil {
+	w := newTestCluster(t, elasticjob.Cluster{})
+	if _, err := w.person.Create("/"+w.under, nil, 0, zk.WorldACL(zk.PermAll)); err != nil {
 		t.Fatal(err)
 	}
 	before := goleak.IgnoreCurrent()

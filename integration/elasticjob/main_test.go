@@ -16,11 +16,14 @@ func TestMain(m *testing.M) {
 	os.Exit(loopback.Main(tidy{m}, zookeeper.Prepare, elasticjob.Prepare))
 }
 
-// tidy looks for leaked goroutines after the last test.
+// tidy stops ZooKeeper after the last test and then checks for leaked goroutines.
 type tidy struct{ *testing.M }
 
 func (t tidy) Run() int {
 	code := t.M.Run()
+	if zoo != nil {
+		zoo.Stop()
+	}
 	if code != 0 {
 		return code
 	}

@@ -1,6 +1,5 @@
-// Package elasticjob runs real ElasticJob servers in Java that know nothing of this
-// module, and reads what they ran. It shows what package job/elasticjob makes of
-// them.
+// Package elasticjob runs real ElasticJob servers in Java and reads the log of their runs. The
+// servers do not use this module. The tests show how package job/elasticjob controls them.
 package elasticjob
 
 import (
@@ -42,43 +41,43 @@ func bundle() javabundle.Bundle {
 	}
 }
 
-// Prepare resolves and checks ElasticJob's artifacts (14 MB, once per machine). Pass
-// it to loopback.Main.
+// Prepare resolves and checks ElasticJob's artifacts (14 MB, once per machine). Pass it to
+// loopback.Main.
 func Prepare(ctx context.Context) error {
 	_, err := bundle().Resolve(ctx)
 	return err
 }
 
-// startLimit bounds the time until a server has scheduled its jobs.
-const startLimit = time.Minute
+// startLimit is the maximum time until a server has scheduled its jobs.
+const startLimit = 5 * time.Minute
 
-// Cluster is what servers have in common.
+// Cluster is the common configuration of several servers.
 type Cluster struct {
-	// ZooKeeper is its address as the servers see it.
+	// ZooKeeper is the address of ZooKeeper for the servers.
 	ZooKeeper string
-	// Namespace is where the jobs are, Digest the user and password for it, if any.
+	// Namespace is the namespace of the jobs. Digest contains its user and password, or is empty.
 	Namespace, Digest string
-	// Session is how long a server's session outlives it.
+	// Session is the session timeout, which is how long the session of a dead server remains.
 	Session time.Duration
-	// Jobs are separated by semicolons, each "name,items,cron" and words after further
-	// commas: failover, blind (its runs are not marked).
+	// Jobs are separated by semicolons. Each has the form "name,items,cron", followed by options
+	// with commas: failover, blind (without marks for its runs).
 	Jobs string
-	// Space is the network that the servers run in.
+	// Space is the network in which the servers run.
 	Space *loopback.Space
 
 	dir string
 }
 
-// Node is one running server. Its methods may be called concurrently.
+// Node is a running server. Its methods may be called concurrently.
 type Node struct {
 	IP string
 
 	process *proc.Process
-	stdin   *os.File // our end
+	stdin   *os.File // the writing end
 }
 
-// New makes a cluster without servers. A machine without a JDK or Maven skips the
-// test, or fails it when BLUEGREEN_REQUIRE_REAL is 1.
+// New returns a cluster without servers. If the machine has no JDK or Maven, it skips the test, or
+// fails it with BLUEGREEN_REQUIRE_REAL=1.
 func New(t testing.TB, c Cluster) *Cluster {
 	t.Helper()
 	if _, err := bundle().Resolve(t.Context()); err != nil {
@@ -91,8 +90,8 @@ func New(t testing.TB, c Cluster) *Cluster {
 	return &c
 }
 
-// Unavailable skips a test for which this machine lacks something, or fails it when
-// BLUEGREEN_REQUIRE_REAL is 1.
+// Unavailable skips a test because this machine lacks a requirement, or fails it with
+// BLUEGREEN_REQUIRE_REAL=1.
 func Unavailable(t testing.TB, err error) {
 	t.Helper()
 	if javabundle.Required() {
@@ -101,8 +100,8 @@ func Unavailable(t testing.TB, err error) {
 	t.Skipf("ELASTICJOB NOT TESTED: %v\n(install what is missing and run `go test` in the integration folder again; %s=1 makes this a failure)", err, javabundle.RequireEnv)
 }
 
-// Run starts a server and returns when its jobs are scheduled. It gets the address
-// of the interface, and is stopped at the test's end.
+// Run starts a server with the address of the network interface, and returns when its jobs are
+// scheduled. The server is stopped when the test ends.
 func (c *Cluster) Run(t testing.TB, device, ip string) *Node {
 	t.Helper()
 	n := c.Launch(t, device, ip)
@@ -110,7 +109,7 @@ func (c *Cluster) Run(t testing.TB, device, ip string) *Node {
 	return n
 }
 
-// Launch is Run without the wait.
+// Launch is like Run, but does not wait.
 func (c *Cluster) Launch(t testing.TB, device, ip string) *Node {
 	t.Helper()
 	n := &Node{IP: ip}
@@ -164,17 +163,16 @@ func (n *Node) Ready(t testing.TB) {
 	}
 }
 
-// Kill ends the server at once, as a crash does.
+// Kill kills the server, like a crash.
 func (n *Node) Kill() { n.process.Kill() }
 
-// Stop ends the server. It may be called twice.
+// Stop stops the server. It may be called twice.
 func (n *Node) Stop() {
 	_ = n.stdin.Close()
 	n.process.Stop(5 * time.Second)
 }
 
-// Pause stops the server's clock, as it were: it does nothing until the function
-// that is returned is called.
+// Pause suspends the server until resume is called.
 func (n *Node) Pause() (resume func()) {
 	_ = n.process.Signal(syscall.SIGSTOP)
 	return func() { _ = n.process.Signal(syscall.SIGCONT) }
@@ -184,7 +182,7 @@ func (c *Cluster) holdFile(job, ip string) string {
 	return filepath.Join(c.dir, "hold."+job+"."+ip)
 }
 
-// Hold makes the runs of a job on a server last until Let.
+// Hold makes the runs of a job on a server continue until Let is called.
 func (c *Cluster) Hold(t testing.TB, job, ip string) {
 	t.Helper()
 	if err := os.WriteFile(c.holdFile(job, ip), nil, 0o600); err != nil {
@@ -192,7 +190,7 @@ func (c *Cluster) Hold(t testing.TB, job, ip string) {
 	}
 }
 
-// Let lets the runs end that are held.
+// Let ends the runs that Hold has prolonged.
 func (c *Cluster) Let(t testing.TB, job, ip string) {
 	t.Helper()
 	if err := os.Remove(c.holdFile(job, ip)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -203,14 +201,14 @@ func (c *Cluster) Let(t testing.TB, job, ip string) {
 // Line is one line of the servers' log.
 type Line struct {
 	At    time.Time
-	Start bool // else it is the end of a run
+	Start bool // false for the end of a run
 	Job   string
 	Item  int
 	IP    string
 	PID   int
 }
 
-// Log reads what was run so far.
+// Log returns all runs so far.
 func (c *Cluster) Log(t testing.TB) (lines []Line) {
 	t.Helper()
 	f, err := os.Open(filepath.Join(c.dir, "runs.log"))
@@ -225,7 +223,7 @@ func (c *Cluster) Log(t testing.TB) (lines []Line) {
 	for {
 		text, err := in.ReadString('\n')
 		if errors.Is(err, io.EOF) {
-			return lines // what has no line end yet is being written
+			return lines // a line without a line end is not complete yet
 		}
 		if err != nil {
 			t.Fatal(err)

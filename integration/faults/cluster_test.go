@@ -1,23 +1,26 @@
 package faults_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// TestClusterLosesAMember kills each of three members of a Nacos cluster in turn,
-// under load, and publishes while it is away: the others have the rules and the
-// records, and clients move over to them.
+// TestClusterLosesAMember kills each of three members of a Nacos cluster in turn, under load, and
+// publishes rules while the member is down. The other members must have the rules and the records,
+// and the clients must connect to them.
 func TestClusterLosesAMember(t *testing.T) {
-	if !long() {
-		t.Skipf("three servers take a minute to start: of the long form, %s=1", longEnv)
+	if !soak.On() {
+		t.Skipf("of the long form, %s=1: three servers take a minute to start", soak.Env)
 	}
 	members := nacos.RunClusterT(t, 3, nacos.Options{HeapMB: 384})
-	w := newWorld(t, clustered(members))
+	w := newTestCluster(t, clustered(members))
 	for i, member := range members {
 		t.Run(member.Addr(), func(t *testing.T) {
 			w.share(t, 1, 1)
@@ -33,6 +36,7 @@ func TestClusterLosesAMember(t *testing.T) {
 			if err := member.Restart(t.Context()); err != nil {
 				t.Fatal(err)
 			}
+			w.forgets()
 			w.settled(t)
 			w.share(t, 1, 1)
 			w.progress(t, 100)
@@ -46,8 +50,20 @@ func TestClusterLosesAMember(t *testing.T) {
 	}
 }
 
-// drains closes blue and opens it again while a member is away.
-func (w *world) drains(t *testing.T) {
+// forgets waits until the processes have converged, or until Nacos has removed the records of a
+// dead member.
+func (w *testCluster) forgets() {
+	const shown = 3 * time.Minute
+	converged := func() bool {
+		return !slices.ContainsFunc(w.nodes(), func(n *dubbotest.Node) bool { return !settled(n) })
+	}
+	for began := time.Now(); time.Since(began) < shown && !converged(); {
+		lasts(time.Second)
+	}
+}
+
+// drains closes blue and opens it again while a member is down.
+func (w *testCluster) drains(t *testing.T) {
 	certificate, err := w.store.Close(t.Context(), channel, sdk.Blue)
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +79,7 @@ func (w *world) drains(t *testing.T) {
 	}
 }
 
-// clustered is the network of a cluster, whose lines nobody cuts.
+// clustered returns the network of a cluster. Its lines are never cut.
 func clustered(members []*nacos.Server) network {
 	var list []string
 	for _, m := range members {

@@ -10,7 +10,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -20,10 +21,10 @@ const (
 	paymentService = "providers:x.payment::"
 )
 
-// record waits for what the server has of a process of order.
-func (w *world) record(t *testing.T, n *dubbotest.Node) (found nacos.Instance) {
+// record waits for the record of an order process in the registry and returns it.
+func (w *testCluster) record(t *testing.T, n *dubbotest.Node) (found nacos.Instance) {
 	t.Helper()
-	eventually(t, "Nacos has the record", func() bool {
+	eventually.True(t, "Nacos has the record", func() bool {
 		list, err := w.server.AdminList(t.Context(), group, orderService)
 		if err != nil {
 			t.Fatal(err)
@@ -37,8 +38,8 @@ func (w *world) record(t *testing.T, n *dubbotest.Node) (found nacos.Instance) {
 	return found
 }
 
-// edit does what somebody does at the console.
-func (w *world) edit(t *testing.T, n *dubbotest.Node, change func(*nacos.Instance)) {
+// edit changes a record like an edit in the Nacos console.
+func (w *testCluster) edit(t *testing.T, n *dubbotest.Node, change func(*nacos.Instance)) {
 	t.Helper()
 	i := w.record(t, n)
 	change(&i)
@@ -47,11 +48,11 @@ func (w *world) edit(t *testing.T, n *dubbotest.Node, change func(*nacos.Instanc
 	}
 }
 
-// console edits the record of a third green process of order in the middle of a
-// release: the process notices, the operator waits and says for whom, callers
-// with the SDK split as the share says. The edit wins until it is made again, or
-// until the process has been away for long enough.
-func (w *world) console(t *testing.T) {
+// console edits the record of a third green order process during a release. The process must detect
+// the edit, the operator must wait and name the process, and callers with the SDK must still follow
+// the share. The edit has priority until it is reverted, or until the process has been stopped for
+// long enough.
+func (w *testCluster) console(t *testing.T) {
 	w.share(t, 1, 1)
 	n := w.spawn("order", sdk.Green)
 	n.Ready()
@@ -62,7 +63,8 @@ func (w *world) console(t *testing.T) {
 	defer func() {
 		w.spare = nil
 		n.Stop()
-		// Nobody looks while it says goodbye, so the operator would miss it.
+		// No call of the operator runs while the process leaves, so the operator would treat it as
+		// missing.
 		w.store = w.store.With(store.WithDead(boot))
 	}()
 
@@ -70,13 +72,13 @@ func (w *world) console(t *testing.T) {
 	w.overridden(t, n, boot, "weight is 7, not 100")
 	w.follows(t, sdk.PerColor[int]{Blue: 1, Green: 1})
 	w.edit(t, n, func(i *nacos.Instance) { i.Weight = 100 })
-	eventually(t, "the edit made undone is seen", func() bool { return settled(n) })
+	eventually.True(t, "the edit made undone is seen", func() bool { return settled(n) })
 
 	w.edit(t, n, func(i *nacos.Instance) { i.Enabled = false })
 	w.overridden(t, n, boot, "not shown although enabled")
 	w.follows(t, sdk.PerColor[int]{Blue: 1, Green: 1})
 
-	// The rules give green the smaller share: its weight in the registry should fall.
+	// The rules give green the smaller share, so its weight in the registry would have to decrease.
 	if err := w.shareWithin(5*time.Second, 3, 1); err == nil {
 		t.Error("the operator went on past an overridden record, want it to wait")
 	}
@@ -89,23 +91,23 @@ func (w *world) console(t *testing.T) {
 		t.Errorf("metadata weight %q, want the 100 that the form had sent with the rest to win", got)
 	}
 	w.edit(t, n, func(i *nacos.Instance) { i.Enabled, i.Weight, i.Metadata["weight"] = true, 33, "33" })
-	eventually(t, "the record is right", func() bool { return settled(n) })
+	eventually.True(t, "the record is right", func() bool { return settled(n) })
 	w.progress(t, 50)
 	got := w.since(m)
 	w.logf("console: %s", &got)
 	got.wantWhole(t)
-	// Once at the start, once to repair each of two edits, once for the share and
-	// once to repair that.
+	// One write at the start, one to repair each of two edits, one for the share, and one to repair
+	// that.
 	got.wantWrites(t, 5)
 }
 
-// overridden waits until the process says how its record differs, and the
-// operator names the process.
-func (w *world) overridden(t *testing.T, n *dubbotest.Node, boot, drift string) {
+// overridden waits until the process reports the difference in its record and the operator names
+// the process.
+func (w *testCluster) overridden(t *testing.T, n *dubbotest.Node, boot, drift string) {
 	t.Helper()
 	from := time.Now()
-	eventually(t, "the edit is noticed: "+drift, func() bool { return n.Naming().Records[0].Drift == drift })
-	eventually(t, "the operator is told of it", func() bool {
+	eventually.True(t, "the edit is noticed: "+drift, func() bool { return n.Naming().Records[0].Drift == drift })
+	eventually.True(t, "the operator is told of it", func() bool {
 		_, err := w.store.WaitConverged(t.Context(), channel, time.Millisecond)
 		wait, ok := errors.AsType[*store.WaitError](err)
 		return ok && slices.ContainsFunc(wait.Holds, func(h store.Hold) bool {
@@ -115,8 +117,8 @@ func (w *world) overridden(t *testing.T, n *dubbotest.Node, boot, drift string) 
 	w.logf("console: %q noticed and named within %.1f s", drift, time.Since(from).Seconds())
 }
 
-// shareWithin publishes a share and waits so long.
-func (w *world) shareWithin(limit time.Duration, blue, green int) error {
+// shareWithin publishes a share and waits until the limit.
+func (w *testCluster) shareWithin(limit time.Duration, blue, green int) error {
 	_, err := w.store.With(store.WithTimeout(limit)).Share(context.Background(), channel, sdk.PerColor[int]{Blue: blue, Green: green})
 	return err
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// crash kills Nacos while both colours serve, and once more while blue is out. It
-// comes back empty, and fills one record after the other.
-func (w *world) crash(t *testing.T) {
+// crash kills Nacos while both colours are in service, and again while blue is out. Nacos restarts
+// without records and receives them one by one.
+func (w *testCluster) crash(t *testing.T) {
 	w.share(t, 1, 1)
 	t.Run("both serve", func(t *testing.T) {
 		got := w.crashOnce(t)
@@ -41,8 +41,8 @@ func (w *world) crash(t *testing.T) {
 	})
 }
 
-// crashOnce kills Nacos, starts it again and waits until all is as the rules say.
-func (w *world) crashOnce(t *testing.T) tally {
+// crashOnce kills and restarts Nacos and waits until all processes have converged.
+func (w *testCluster) crashOnce(t *testing.T) tally {
 	t.Helper()
 	m, from := w.mark(), time.Now()
 	w.server.Kill()
@@ -61,20 +61,20 @@ func (w *world) crashOnce(t *testing.T) tally {
 	got := w.since(m)
 	w.logf("crash: %s", &got)
 	got.wantWrites(t, 1)
-	// A Nacos that has lost its records shows an empty list first. A caller without
-	// the SDK believes it, and has nobody to call until the first record is back.
+	// After the loss of its records, Nacos first returns an empty list. A caller without the SDK
+	// accepts it and finds no provider until the first record is back.
 	got.forgive("plain: ", "No provider available")
 	return got
 }
 
-// plainFollows makes the split 1:1 by way of 1:9, and sees whether the plain caller
-// follows. dubbo-go can lose a subscription for good when Nacos crashes, which callers
-// with the SDK are kept from: such a caller goes on with its old list, keeps a drained
-// colour busy for ever, and has to be started again.
-func (w *world) plainFollows(t *testing.T) {
+// plainFollows sets the split to 1:9 and then to 1:1, and checks whether the plain caller follows.
+// After a crash of Nacos, dubbo-go can lose a subscription permanently. The SDK prevents this, but
+// a caller without it continues with its old list. It then keeps a drained colour busy until it is
+// restarted.
+func (w *testCluster) plainFollows(t *testing.T) {
 	t.Helper()
 	w.share(t, 1, 9)
-	const follow = 15 * time.Second // it takes a second, or for ever
+	const follow = 15 * time.Second // it takes a second, or never happens
 	for deadline := time.Now().Add(follow); w.plainOnBlue(t) > 0.3; {
 		if time.Now().After(deadline) {
 			w.logf("the plain caller has lost its subscription in the crash, and is started again")
@@ -86,8 +86,8 @@ func (w *world) plainFollows(t *testing.T) {
 	w.share(t, 1, 1)
 }
 
-// plainOnBlue is which part of the plain caller's next answers comes from blue.
-func (w *world) plainOnBlue(t *testing.T) float64 {
+// plainOnBlue returns the fraction of the plain caller's next answers that comes from blue.
+func (w *testCluster) plainOnBlue(t *testing.T) float64 {
 	t.Helper()
 	before := w.plain.Streamed()
 	w.progress(t, 100)
@@ -96,16 +96,16 @@ func (w *world) plainOnBlue(t *testing.T) float64 {
 	return float64(got.on(sdk.Blue)) / float64(max(1, got.on(sdk.Blue)+got.on(sdk.Green)))
 }
 
-// converged waits until the operator sees everybody converged.
-func (w *world) converged(t *testing.T) {
+// converged waits until the operator reports that all processes have converged.
+func (w *testCluster) converged(t *testing.T) {
 	t.Helper()
 	if _, err := w.store.WaitConverged(t.Context(), channel, 2*time.Minute); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// starts is how many requests of its own colour each process has begun.
-func (w *world) starts() map[string]int64 {
+// starts returns the number of requests that each process has started on its own colour.
+func (w *testCluster) starts() map[string]int64 {
 	w.t.Helper()
 	counts := map[string]int64{}
 	for _, n := range w.nodes() {
@@ -117,8 +117,8 @@ func (w *world) starts() map[string]int64 {
 	return counts
 }
 
-// silent fails the test if a drained colour was shown or called since.
-func (w *world) silent(t *testing.T, c sdk.Color, before map[string]int64, from time.Time, got tally) {
+// silent fails the test if a drained colour was visible or received calls since a time.
+func (w *testCluster) silent(t *testing.T, c sdk.Color, before map[string]int64, from time.Time, got tally) {
 	t.Helper()
 	if n := got.on(c); n > 0 {
 		t.Errorf("%d calls were answered by drained %s, want none", n, c)

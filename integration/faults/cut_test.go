@@ -5,15 +5,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// cuts takes Nacos away from all processes but the operator, who publishes
-// meanwhile.
-func (w *world) cuts(t *testing.T) {
+// cuts disconnects Nacos from all processes except the operator, which publishes rules during the
+// outage.
+func (w *testCluster) cuts(t *testing.T) {
 	lengths := []time.Duration{5 * time.Second}
-	if long() {
+	if soak.On() {
 		lengths = append(lengths, time.Minute)
 	}
 	for _, d := range lengths {
@@ -23,8 +25,8 @@ func (w *world) cuts(t *testing.T) {
 	}
 }
 
-// turn cuts a wire, or joins it again.
-func (w *world) turn(t *testing.T, kind string, wires ...int) {
+// turn cuts or reconnects wires.
+func (w *testCluster) turn(t *testing.T, kind string, wires ...int) {
 	t.Helper()
 	for _, i := range wires {
 		l := w.wires[i]
@@ -35,7 +37,7 @@ func (w *world) turn(t *testing.T, kind string, wires ...int) {
 	}
 }
 
-func (w *world) cut(t *testing.T, kind string, d time.Duration) {
+func (w *testCluster) cut(t *testing.T, kind string, d time.Duration) {
 	w.share(t, 1, 1)
 	m, from := w.mark(), time.Now()
 	w.turn(t, kind, providers, callersOf)
@@ -63,15 +65,17 @@ func (w *world) cut(t *testing.T, kind string, d time.Duration) {
 	}
 	during.wantWhole(t)
 	got.wantWhole(t)
-	got.wantWrites(t, 1)
+	// One write for the share, and one to repair the record if nacos-sdk-go has repeated the older
+	// registration when it reconnected.
+	got.wantWrites(t, 2)
 	w.follows(t, sdk.PerColor[int]{Blue: 1, Green: 3})
 }
 
-// settled waits until every record is as wanted and every caller sees everybody.
-func (w *world) settled(t *testing.T) {
+// settled waits until all records are correct and all callers have complete lists.
+func (w *testCluster) settled(t *testing.T) {
 	t.Helper()
 	for _, n := range w.nodes() {
-		eventually(t, n.Cfg.App+" "+n.Cfg.Color+" has converged", func() bool { return settled(n) })
+		eventually.True(t, n.Cfg.App+" "+n.Cfg.Color+" has converged", func() bool { return settled(n) })
 	}
 }
 

@@ -1,5 +1,5 @@
-// Package faults_test takes things away from an estate under load: processes with
-// kill -9, Nacos by network cuts and crashes, records by edits at the console. What
-// must hold meanwhile is read from what callers got, not from what anybody says of
-// himself. docs/faults.md has the table of what was seen.
+// Package faults_test injects faults into services under load: it kills processes, cuts the network
+// to Nacos, crashes Nacos, and edits records in the console. The tests check the results from the
+// answers that callers received, not from the reports of the processes. docs/performance.md
+// contains a table of the results.
 package faults_test

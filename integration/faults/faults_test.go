@@ -4,10 +4,10 @@ import (
 	"testing"
 )
 
-// TestFaults is one story, because starting the estate costs half a minute: one
-// fault after the other, under a load that never rests.
+// TestFaults injects all faults one after another into the same processes, because their start
+// takes half a minute. The load continues during the whole test.
 func TestFaults(t *testing.T) {
-	w := newWorld(t, newNetwork(t, wires))
+	w := newTestCluster(t, newNetwork(t, wires))
 	t.Run("a provider dies in a ramp", w.providerDies)
 	t.Run("cuts", w.cuts)
 	t.Run("edits at the console", w.console)

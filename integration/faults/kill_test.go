@@ -10,12 +10,13 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/internal/proc"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// callerDies kills a caller whose requests are under way: those who serve them
-// count them out, the operator misses the caller until somebody declares it dead.
-func (w *world) callerDies(t *testing.T) {
+// callerDies kills a caller with in-flight requests. The providers must finish counting these
+// requests. The operator must report the caller as missing until it is declared dead.
+func (w *testCluster) callerDies(t *testing.T) {
 	w.share(t, 1, 1)
 	m := w.mark()
 	n := w.caller("kiosk")
@@ -33,11 +34,11 @@ func (w *world) callerDies(t *testing.T) {
 		}
 		return sum
 	}
-	eventually(t, "its requests are under way", func() bool { return under() >= 4 })
+	eventually.True(t, "its requests are under way", func() bool { return under() >= 4 })
 	n.Kill()
 	from, began := w.now(), time.Now()
 	wait := beside(func() error { return w.shareWithin(5*time.Second, 1, 2) })
-	eventually(t, "the operator misses it", func() bool { return w.heard(from, held(store.Missing, "kiosk")) })
+	eventually.True(t, "the operator misses it", func() bool { return w.heard(from, held(store.Missing, "kiosk")) })
 	w.logf("a caller dies: missed after %.1f s", time.Since(began).Seconds())
 	if err := wait(); err == nil {
 		t.Error("the operator went on without it, want it to wait")
@@ -50,19 +51,19 @@ func (w *world) callerDies(t *testing.T) {
 	got.wantWrites(t, 2)
 }
 
-// reported waits until the operator has seen a process.
-func (w *world) reported(t *testing.T, boot string) {
+// reported waits until the operator has received a report of a process.
+func (w *testCluster) reported(t *testing.T, boot string) {
 	t.Helper()
-	eventually(t, "the operator sees "+boot, func() bool {
+	eventually.True(t, "the operator sees "+boot, func() bool {
 		agents, err := w.store.Agents(t.Context())
 		return err == nil && slices.ContainsFunc(agents, func(r sdk.Report) bool { return r.Identity.Boot == boot })
 	})
 	w.converged(t)
 }
 
-// operatorDies kills the operator between the publishes of a close; another one,
-// which knows nothing of it, goes on to the certificate.
-func (w *world) operatorDies(t *testing.T) {
+// operatorDies kills the operator between the publishes of a close. Another operator, without any
+// state of the first one, must continue until the certificate.
+func (w *testCluster) operatorDies(t *testing.T) {
 	w.share(t, 1, 1)
 	m := w.mark()
 	raw, err := json.Marshal(operation{Address: w.operators, Dir: t.TempDir(), Color: sdk.Blue})

@@ -6,7 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
 func TestMain(m *testing.M) {
@@ -14,8 +14,3 @@ func TestMain(m *testing.M) {
 	operatorMain()
 	os.Exit(loopback.Main(m, nacos.Prepare))
 }
-
-// longEnv set to 1 asks for the long form: cuts of a minute as well, and a cluster.
-const longEnv = "BLUEGREEN_FAULTS_LONG"
-
-func long() bool { return os.Getenv(longEnv) == "1" }

@@ -11,28 +11,29 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 )
 
-// line is a way to Nacos that can be cut.
+// line is a connection to Nacos that can be cut.
 type line interface {
-	Blackhole() error // swallows packets
-	Cut() error       // answers them with a reset
+	Blackhole() error // drops all packets
+	Cut() error       // answers all packets with a reset
 	Resume() error
 }
 
-// wire is a line and the address at its far end.
+// wire is a line with the address at its far end.
 type wire struct {
 	line
 	addr string
 }
 
-// network is a Nacos, the operator's own way to it, and those of the others.
+// network contains a Nacos, a separate connection for the operator, and the wires of all other
+// processes.
 type network struct {
 	server    *nacos.Server
-	operators string // the operator's address of it
+	operators string // address of Nacos for the operator
 	wires     []wire
 }
 
-// newNetwork starts a Nacos with so many ways to it besides the operator's: in a
-// network of its own where that is to be had, else behind proxies.
+// newNetwork starts a Nacos and the given number of wires in a private network. If the machine does
+// not support this, it uses proxies.
 func newNetwork(t *testing.T, wires int) network {
 	t.Helper()
 	space, err := loopback.NewSpace()
@@ -61,7 +62,7 @@ func newNetwork(t *testing.T, wires int) network {
 	return n
 }
 
-// proxied is the network where there are no namespaces.
+// proxied returns a network of proxies, for machines without network namespaces.
 func proxied(t *testing.T, wires int) network {
 	t.Helper()
 	n := network{server: nacos.RunT(t)}
@@ -77,7 +78,7 @@ func proxied(t *testing.T, wires int) network {
 	return n
 }
 
-// proxyLine makes a line of a proxy.
+// proxyLine implements line with a proxy.
 type proxyLine struct{ p *proxy.Proxy }
 
 func (l proxyLine) Blackhole() error { l.p.Blackhole(); return nil }

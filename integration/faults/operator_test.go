@@ -11,8 +11,8 @@ import (
 	rules "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// operatorEnv makes a test binary an operator in a process of its own, which
-// closes a colour and prints its events; its value says where Nacos is.
+// operatorEnv makes a test binary run as an operator in a separate process. The operator closes a
+// colour and prints its events. The value contains the address of Nacos.
 const operatorEnv = "BLUEGREEN_FAULTS_OPERATOR"
 
 // operation is the value of operatorEnv.
@@ -21,7 +21,7 @@ type operation struct {
 	Color        sdk.Color
 }
 
-// operatorMain runs the operator and ends the process if it was started as one.
+// operatorMain runs the operator and exits if the process was started as one.
 func operatorMain() {
 	raw := os.Getenv(operatorEnv)
 	if raw == "" {

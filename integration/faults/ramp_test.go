@@ -4,26 +4,28 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// share publishes a share and waits until everybody has converged.
-func (w *world) share(t *testing.T, blue, green int) {
+// share publishes a share and waits until all processes have converged.
+func (w *testCluster) share(t *testing.T, blue, green int) {
 	t.Helper()
 	if _, err := w.store.Share(t.Context(), channel, sdk.PerColor[int]{Blue: blue, Green: green}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// beside runs an operation of the operator while the test goes on.
+// beside runs an operation of the operator in the background.
 func beside(f func() error) (wait func() error) {
 	done := make(chan error, 1)
 	go func() { done <- f() }()
 	return func() error { return <-done }
 }
 
-// held reports whether an event says that a process of this kind is waited for.
+// held returns a function that reports whether an event names a blocker of the given kind and
+// service.
 func held(kind store.HoldKind, service string) func(store.Event) bool {
 	return func(e store.Event) bool {
 		w, ok := e.(store.Waiting)
@@ -39,10 +41,10 @@ func held(kind store.HoldKind, service string) func(store.Event) bool {
 	}
 }
 
-// providerDies kills a process of either colour between two steps of a ramp. Its
-// calls are repeated on the other process of its colour; the operator names it
-// until its successor is there.
-func (w *world) providerDies(t *testing.T) {
+// providerDies kills a process of each colour between two steps of a ramp. Its calls must be
+// repeated on the other process of its colour. The operator must name it until its replacement has
+// started.
+func (w *testCluster) providerDies(t *testing.T) {
 	m := w.mark()
 	changes := int64(0)
 	for i, c := range sdk.Colors {
@@ -54,7 +56,7 @@ func (w *world) providerDies(t *testing.T) {
 			_, err := w.store.Share(t.Context(), channel, sdk.PerColor[int]{Blue: 1, Green: 1 + i})
 			return err
 		})
-		eventually(t, "the operator misses it", func() bool { return w.heard(from, held(store.Missing, "order")) })
+		eventually.True(t, "the operator misses it", func() bool { return w.heard(from, held(store.Missing, "order")) })
 		w.respawn(c, 0, "v1").Ready()
 		if err := wait(); err != nil {
 			t.Fatal(err)
@@ -69,13 +71,13 @@ func (w *world) providerDies(t *testing.T) {
 	w.follows(t, sdk.PerColor[int]{Blue: 1, Green: 2})
 }
 
-// chiSquare is the value of the chi-square distribution with one degree of freedom
-// that chance exceeds with a probability of 0.001.
+// chiSquare is the value that a chi-square distribution with one degree of freedom exceeds with a
+// probability of 0.001.
 const chiSquare = 10.828
 
-// follows measures the share of the gateway's requests; what only chance can
-// explain badly is measured once more, over four times as many.
-func (w *world) follows(t *testing.T, share sdk.PerColor[int]) {
+// follows measures the share of the gateway's requests. If the deviation is too large, it measures
+// once more with four times as many requests.
+func (w *testCluster) follows(t *testing.T, share sdk.PerColor[int]) {
 	t.Helper()
 	p := float64(share.Blue) / float64(share.Blue+share.Green)
 	for _, n := range []int{400, 1600} {

@@ -7,20 +7,20 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// mark is a moment: what had come of the load until then, and what the processes
-// had counted.
+// mark contains the results of the load and the counters of the processes at one moment.
 type mark struct {
 	gateway, plain dubbotest.Result
 	crossings      map[*dubbotest.Node]map[string]int64
-	writes         map[*dubbotest.Node]int64 // those that the registry confirmed
+	writes         map[*dubbotest.Node]int64 // number of writes that the registry has confirmed
 }
 
-// mark takes a moment.
-func (w *world) mark() mark {
+// mark returns the current results and counters.
+func (w *testCluster) mark() mark {
 	w.t.Helper()
 	m := mark{
 		gateway: w.gateway.Streamed(), plain: w.plain.Streamed(),
@@ -37,19 +37,19 @@ func (w *world) mark() mark {
 	return m
 }
 
-// tally is what came of the load since a mark.
+// tally contains the results of the load since a mark.
 type tally struct {
 	calls     int
 	failed    map[string]int
-	crossed   map[string]int   // requests that were on both colours
-	crossings map[string]int64 // calls, as counted, by reason
-	ports     map[string]int   // answers by colour/port of order
-	writes    map[string]int64 // the most confirmed writes of one process, by app/colour
+	crossed   map[string]int   // requests that both colours have served
+	crossings map[string]int64 // cross-colour calls counted by the SDK, by reason
+	ports     map[string]int   // answers of order, by colour/port
+	writes    map[string]int64 // maximum number of confirmed writes of a process, by app/colour
 }
 
-// since compares with an earlier mark. What a killed process had counted is lost;
-// what its callers got is not.
-func (w *world) since(m mark) tally {
+// since returns the difference to an earlier mark. The counters of a killed process are lost, but
+// the results of its callers are not.
+func (w *testCluster) since(m mark) tally {
 	w.t.Helper()
 	now := w.mark()
 	t := tally{
@@ -92,7 +92,7 @@ func (t *tally) add(who string, before, now dubbotest.Result) {
 	}
 }
 
-// on is how many answers came from a colour of order.
+// on returns the number of answers from a colour of order.
 func (t *tally) on(c sdk.Color) (n int) {
 	for port, count := range t.ports {
 		if strings.HasPrefix(port, c.String()+"/") {
@@ -102,7 +102,7 @@ func (t *tally) on(c sdk.Color) (n int) {
 	return n
 }
 
-// String is one line.
+// String returns the tally as one line.
 func (t *tally) String() string {
 	return fmt.Sprintf("%d calls, %d failed, %d crossed, counted crossings %v, most writes of a record %d",
 		t.calls, total(t.failed), total(t.crossed), t.crossings, slices.Max(slices.Collect(maps.Values(t.writes))))
@@ -115,14 +115,14 @@ func total(m map[string]int) (n int) {
 	return n
 }
 
-// forgive takes failures out of the tally that callers of a kind cannot be spared.
+// forgive removes errors that are unavoidable for callers of one kind.
 func (t *tally) forgive(who, text string) {
 	maps.DeleteFunc(t.failed, func(failure string, _ int) bool {
 		return strings.HasPrefix(failure, who) && strings.Contains(failure, text)
 	})
 }
 
-// wantWhole fails the test for failed calls and for requests on both colours.
+// wantWhole fails the test if calls have failed or requests have crossed.
 func (t *tally) wantWhole(tb testing.TB) {
 	tb.Helper()
 	if len(t.failed) > 0 {
@@ -133,8 +133,8 @@ func (t *tally) wantWhole(tb testing.TB) {
 	}
 }
 
-// wantWrites fails the test if a process wrote its record more often than so many
-// changes of its rules allow.
+// wantWrites fails the test if a process has written its record more often than the given number of
+// changes allows.
 func (t *tally) wantWrites(tb testing.TB, changes int64) {
 	tb.Helper()
 	for who, n := range t.writes {
@@ -144,12 +144,12 @@ func (t *tally) wantWrites(tb testing.TB, changes int64) {
 	}
 }
 
-// progress waits until each caller has made so many more calls.
-func (w *world) progress(t *testing.T, more int) {
+// progress waits until each caller has made the given number of further calls.
+func (w *testCluster) progress(t *testing.T, more int) {
 	t.Helper()
 	for _, n := range []*dubbotest.Node{w.gateway, w.plain} {
 		made := func() int { r := n.Streamed(); return total(r.Replies) + total(r.Errors) }
 		from := made()
-		eventually(t, n.Cfg.App+" goes on", func() bool { return made() >= from+more })
+		eventually.True(t, n.Cfg.App+" goes on", func() bool { return made() >= from+more })
 	}
 }

@@ -5,22 +5,21 @@ import (
 	"testing"
 	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/clients"
-	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
 )
 
-// watcher is a plain nacos-sdk-go subscriber on the operator's wire that remembers
-// every list it was given.
+// watcher is a plain subscriber of nacos-sdk-go on the operator's wire. It stores all received
+// lists.
 type watcher struct {
 	mu    sync.Mutex
 	lists []list
 }
 
-// list is one pushed list: ports by colour.
+// list is a received list, with its ports by colour.
 type list struct {
 	at    time.Time
 	ports map[string][]uint64
@@ -28,23 +27,13 @@ type list struct {
 
 func watch(t *testing.T, server *nacos.Server, service string) *watcher {
 	t.Helper()
-	client, err := clients.NewNamingClient(vo.NacosClientParam{
-		ServerConfigs: []constant.ServerConfig{*constant.NewServerConfig(server.Host(), uint64(server.Port()))},
-		ClientConfig: constant.NewClientConfig(constant.WithTimeoutMs(5000), constant.WithNotLoadCacheAtStart(true),
-			constant.WithUpdateCacheWhenEmpty(true), constant.WithCacheDir(t.TempDir()), constant.WithLogDir(t.TempDir()), constant.WithLogLevel("error")),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.CloseClient)
+	client := namingtest.Open(t, server.Host(), uint64(server.Port()))
 	w := &watcher{}
-	if err := client.Subscribe(&vo.SubscribeParam{ServiceName: service, GroupName: group, SubscribeCallback: w.on}); err != nil {
-		t.Fatal(err)
-	}
+	namingtest.Subscribe(t, client, &vo.SubscribeParam{ServiceName: service, GroupName: group, SubscribeCallback: w.on})
 	return w
 }
 
-// on takes a list; nacos-sdk-go calls an empty one an error.
+// on stores a list. nacos-sdk-go reports an empty list as an error.
 func (w *watcher) on(instances []model.Instance, _ error) {
 	l := list{at: time.Now(), ports: map[string][]uint64{}}
 	for _, i := range instances {
@@ -56,7 +45,7 @@ func (w *watcher) on(instances []model.Instance, _ error) {
 	w.lists = append(w.lists, l)
 }
 
-// since returns the lists that came after a time.
+// since returns the lists that were received after a time.
 func (w *watcher) since(from time.Time) (lists []list) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -1,7 +1,7 @@
-// Package javacaller drives a Java Dubbo consumer that knows nothing of this
-// module: discovery by interface or by application, triple, a load balancer of
-// Dubbo's. It shows what callers without the SDK see of a release. The same process can also be a
-// plain Java Nacos client that reports each pushed list of instances.
+// Package javacaller controls a Java Dubbo consumer that does not use this module. It supports
+// discovery by interface and by application, the triple protocol, and the load balancers of Dubbo.
+// Tests use it to observe a release as a caller without the SDK. The same process can also be a
+// plain Java Nacos client that reports each received list of instances.
 package javacaller
 
 import (
@@ -20,33 +20,33 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/proc"
 )
 
-// Config says what to call.
+// Config configures a caller.
 type Config struct {
 	// Registry is the address of Nacos, such as "127.0.0.1:8848".
 	Registry string
-	// Group is the Nacos group that the providers register in, "DEFAULT_GROUP" by
-	// default.
+	// Group is the Nacos group of the providers. The default is "DEFAULT_GROUP".
 	Group string
-	// Interface is the full name of the service, such as "bluegreen.shop.Order".
-	// Empty makes a caller that can only Watch.
+	// Interface is the full name of the service, such as "bluegreen.shop.Order". If it is empty,
+	// the caller can only Watch.
 	Interface string
-	// Methods are the service's methods, each from StringValue to StringValue. Call
-	// and Load use the first.
+	// Methods are the methods of the service. They take and return a StringValue. Call and Load use
+	// the first one.
 	Methods []string
-	// Mode is how it discovers providers, [Interface] by default.
+	// Mode is the mode of discovery. The default is [Interface].
 	Mode string
-	// Application is the caller's name, "java-caller" by default.
+	// Application is the name of the caller. The default is "java-caller".
 	Application string
-	// Request is the value that every call sends, "java" by default.
+	// Request is the value that every call sends. The default is "java".
 	Request string
-	// Timeout bounds one call, 10 seconds by default.
+	// Timeout is the timeout of one call. The default is 10 seconds.
 	Timeout time.Duration
-	// Retries is how often Dubbo tries again on another provider, 0 by default.
+	// Retries is the number of retries on other providers. The default is 0.
 	Retries int
-	// LoadBalance is Dubbo's load balancer, "random" by default. Several with commas
-	// are one reference each; Call and Load take the first, CallBy any.
+	// LoadBalance is Dubbo's load balancer. The default is "random". For several, separated by
+	// commas, the caller has one reference each. Call and Load use the first one, CallBy can use
+	// any.
 	LoadBalance string
-	// Output, when set, receives what the libraries print.
+	// Output, if set, receives the output of the libraries.
 	Output io.Writer
 }
 
@@ -56,14 +56,14 @@ const (
 	Application = "application"
 )
 
-// migration is what Dubbo calls the modes.
+// migration contains Dubbo's names for the modes.
 var migration = map[string]string{Interface: "FORCE_INTERFACE", Application: "FORCE_APPLICATION"}
 
-// startTimeout bounds the time until a caller answers.
-const startTimeout = 3 * time.Minute
+// startTimeout is the maximum time until a caller accepts commands.
+const startTimeout = 5 * time.Minute
 
-// Caller is a running Java process. Its methods may be called concurrently;
-// commands are carried out one after another.
+// Caller is a running Java process. Its methods may be called concurrently. The process executes
+// commands one after another.
 type Caller struct {
 	cfg     Config
 	dir     string
@@ -71,9 +71,8 @@ type Caller struct {
 	link    *link
 }
 
-// Start starts a caller for a test and stops it at the test's end. A machine
-// without a JDK or Maven skips the test, or fails it when BLUEGREEN_REQUIRE_REAL
-// is 1.
+// Start starts a caller and stops it when the test ends. If the machine has no JDK or Maven, it
+// skips the test, or fails it with BLUEGREEN_REQUIRE_REAL=1.
 func Start(t testing.TB, cfg Config) *Caller {
 	t.Helper()
 	c, err := Run(context.Background(), cfg)
@@ -93,8 +92,8 @@ func Start(t testing.TB, cfg Config) *Caller {
 	return c
 }
 
-// Run starts a caller and returns when it takes commands; that does not say that
-// it sees a provider yet. Stop must be called at the end.
+// Run starts a caller and returns when it accepts commands. At that time, it may not have found a
+// provider yet. Stop must be called at the end.
 func Run(ctx context.Context, cfg Config) (*Caller, error) {
 	cfg = withDefaults(cfg)
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
@@ -183,7 +182,7 @@ func (c *Caller) javaArgs(classes string, files *javabundle.Resolved) []string {
 	return append(args, "-cp", classes+string(os.PathListSeparator)+files.ClassPath(), "bluegreen.integration.Caller")
 }
 
-// Stop ends the process and removes its files. It may be called twice.
+// Stop ends the process and deletes its files. It may be called twice.
 func (c *Caller) Stop() {
 	if c.link != nil {
 		c.link.hangUp()

@@ -8,20 +8,20 @@ import (
 	"time"
 )
 
-// Count is how often something came, and when first and last (the Java process'
-// wall clock, which is this machine's).
+// Count is the number of occurrences, with the time of the first and the last one. The times come
+// from the clock of this machine, which the Java process also uses.
 type Count struct {
 	N           int
 	First, Last time.Time
 }
 
-// Tally says what calls led to: replies by their text, errors by theirs.
+// Tally contains the results of calls: replies and errors by their text.
 type Tally struct {
 	Replies map[string]Count
 	Errors  map[string]Count
 }
 
-// Total is the number of calls.
+// Total returns the number of calls.
 func (t Tally) Total() int {
 	n := t.Failed()
 	for _, c := range t.Replies {
@@ -30,7 +30,7 @@ func (t Tally) Total() int {
 	return n
 }
 
-// Failed is the number of calls without a reply.
+// Failed returns the number of calls without a reply.
 func (t Tally) Failed() int {
 	n := 0
 	for _, c := range t.Errors {
@@ -39,8 +39,8 @@ func (t Tally) Failed() int {
 	return n
 }
 
-// GivenUp is how many of the failed calls Dubbo did not send, because it gave the
-// instance up between choosing and calling it. No provider can help that.
+// GivenUp returns the number of failed calls that Dubbo did not send, because it removed the
+// instance between the selection and the call. A provider cannot prevent this.
 func (t Tally) GivenUp() (n int) {
 	for text, c := range t.Errors {
 		if strings.Contains(text, "This invoker has been destroyed") {
@@ -50,7 +50,7 @@ func (t Tally) GivenUp() (n int) {
 	return n
 }
 
-// String is for messages of tests.
+// String returns the tally as text for test messages.
 func (t Tally) String() string {
 	parts := make([]string, 0, len(t.Replies)+len(t.Errors))
 	for text, c := range t.Replies {
@@ -62,11 +62,11 @@ func (t Tally) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// Call makes n calls of the first method one after another, with a gap after
-// each, and says what they led to. A failed call is counted and is not an error.
+// Call makes n calls of the first method one after another, with a pause after each, and returns
+// their results. Failed calls are counted and do not cause an error.
 func (c *Caller) Call(n int, gap time.Duration) (Tally, error) { return c.CallBy(c.balancer(), n, gap) }
 
-// CallBy is Call through the reference with one of the load balancers.
+// CallBy is like Call, with the given load balancer.
 func (c *Caller) CallBy(balancer string, n int, gap time.Duration) (Tally, error) {
 	if err := c.callable(); err != nil {
 		return Tally{}, err
@@ -75,14 +75,14 @@ func (c *Caller) CallBy(balancer string, n int, gap time.Duration) (Tally, error
 	return c.do(limit, "call %s %d %d %s", c.cfg.Methods[0], n, gap.Milliseconds(), balancer)
 }
 
-// balancer is the first load balancer.
+// balancer returns the first load balancer.
 func (c *Caller) balancer() string {
 	first, _, _ := strings.Cut(c.cfg.LoadBalance, ",")
 	return first
 }
 
-// Load starts calls of the first method in the background, from the given number
-// of threads, each with a gap after a call, until StopLoad.
+// Load starts calls of the first method in the background until StopLoad. The given number of
+// threads send calls, with a pause after each.
 func (c *Caller) Load(threads int, gap time.Duration) error {
 	if err := c.callable(); err != nil {
 		return err
@@ -91,16 +91,16 @@ func (c *Caller) Load(threads int, gap time.Duration) error {
 	return err
 }
 
-// LoadStats says what the load has led to up to now.
+// LoadStats returns the results of the load so far.
 func (c *Caller) LoadStats() (Tally, error) { return c.do(commandTimeout, "stats") }
 
-// StopLoad ends the load, waits for its last calls and says what it led to.
+// StopLoad ends the load, waits for its last calls, and returns the results.
 func (c *Caller) StopLoad() (Tally, error) {
 	return c.do(commandTimeout+c.cfg.Timeout*time.Duration(c.cfg.Retries+1), "stop")
 }
 
-// Watch subscribes to a Nacos service with the plain Java Nacos client. Pushes
-// returns what came.
+// Watch subscribes to a Nacos service with the plain Java Nacos client. Pushes returns the received
+// lists.
 func (c *Caller) Watch(service, group string) error {
 	if strings.ContainsAny(service+group, " \n") {
 		return fmt.Errorf("javacaller: service %q or group %q holds a space", service, group)
@@ -109,13 +109,12 @@ func (c *Caller) Watch(service, group string) error {
 	return err
 }
 
-// Pushes returns the lists of a watched service that the Java client was given,
-// oldest first.
+// Pushes returns the lists that the Java client has received for a watched service, oldest first.
 func (c *Caller) Pushes(service, group string) []Push {
 	return c.link.pushesOf(service, group)
 }
 
-// commandTimeout bounds a command beyond the calls that it makes.
+// commandTimeout is the time limit of a command, in addition to the time for its calls.
 const commandTimeout = 30 * time.Second
 
 func (c *Caller) callable() error {

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Push is one list of instances that a watched service was reported with.
+// Push is a list of instances that the client has received for a watched service.
 type Push struct {
 	Service   string         `json:"service"`
 	Group     string         `json:"group"`
@@ -20,10 +20,10 @@ type Push struct {
 	Instances []PushInstance `json:"instances"`
 }
 
-// At is when the Java client was given the list.
+// At returns the time at which the Java client received the list.
 func (p Push) At() time.Time { return time.UnixMilli(p.AtMs) }
 
-// PushInstance is one instance as the Java Nacos client shows it.
+// PushInstance is an instance in the representation of the Java Nacos client.
 type PushInstance struct {
 	IP       string            `json:"ip"`
 	Port     int               `json:"port"`
@@ -39,7 +39,7 @@ type wireCount struct {
 	LastMs  int64 `json:"lastMs"`
 }
 
-// message is one line of the Java process: an answer, or a push without an id.
+// message is one line of output of the Java process: an answer, or a push without an ID.
 type message struct {
 	ID      int                  `json:"id"`
 	OK      bool                 `json:"ok"`
@@ -49,20 +49,20 @@ type message struct {
 	Push    *Push                `json:"push"`
 }
 
-// link is the line protocol with the Java process.
+// link implements the line protocol with the Java process.
 type link struct {
-	in, out *os.File // our ends
+	in, out *os.File // the ends of the pipes in this process
 	answers chan message
 	ended   chan struct{} // closed when the reader has ended
 
-	turn   sync.Mutex // one command at a time
+	turn   sync.Mutex // allows one command at a time
 	lastID int
 
 	mu     sync.Mutex
 	pushes []Push
 }
 
-// childEnds are the Java process' ends of the pipes.
+// childEnds contains the ends of the pipes in the Java process.
 type childEnds struct{ stdin, stdout *os.File }
 
 func (e childEnds) close() {
@@ -103,7 +103,7 @@ func (l *link) read() {
 		}
 		select {
 		case l.answers <- m:
-		default: // nobody waits for that many answers: commands go one at a time
+		default: // commands are sent one at a time, so there cannot be that many answers
 		}
 	}
 }
@@ -135,7 +135,7 @@ func (l *link) command(ctx context.Context, died <-chan struct{}, text string) (
 	return m, nil
 }
 
-// answer waits for the answer with this id and drops late ones of older commands.
+// answer waits for the answer with the given ID. It ignores late answers to earlier commands.
 func (l *link) answer(ctx context.Context, id int, died <-chan struct{}) (message, error) {
 	for {
 		select {
@@ -155,8 +155,8 @@ func (l *link) answer(ctx context.Context, id int, died <-chan struct{}) (messag
 	}
 }
 
-// hangUp closes our end of the Java process' standard input, which ends it.
+// hangUp closes the standard input of the Java process, which ends the process.
 func (l *link) hangUp() { _ = l.in.Close() }
 
-// wait returns when the reader has ended.
+// wait waits until the reader has ended.
 func (l *link) wait() { <-l.ended }

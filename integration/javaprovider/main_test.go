@@ -1,49 +1,20 @@
 package javaprovider_test
 
 import (
-	"context"
-	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/integration/internal/program"
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/javaprovider"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
-// binaryEnv tells the tests, which run in a network of their own, where the
-// command is that was built outside of it.
-const binaryEnv = "BLUEGREEN_TEST_COMMAND"
+const bluegreen program.Command = "cmd/bluegreen"
 
 func TestMain(m *testing.M) {
 	dubbotest.Main()
-	os.Exit(run(m))
-}
-
-func run(m *testing.M) int {
-	var dir string // in the process that has built
-	defer func() { _ = os.RemoveAll(dir) }()
-	return loopback.Main(m, nacos.Prepare, javacaller.Prepare, javaprovider.Prepare, func(ctx context.Context) (err error) {
-		if dir, err = os.MkdirTemp("", "bluegreen-command-"); err != nil {
-			return err
-		}
-		return build(ctx, filepath.Join(dir, "bluegreen"))
-	})
-}
-
-// build compiles the command, in the module that it belongs to.
-func build(ctx context.Context, exe string) error {
-	if err := os.Setenv(binaryEnv, exe); err != nil {
-		return err
-	}
-	cmd := exec.CommandContext(ctx, "go", "build", "-o", exe, "./cmd/bluegreen")
-	cmd.Dir = filepath.Join("..", "..")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("build cmd/bluegreen: %w\n%s", err, out)
-	}
-	return nil
+	os.Exit(loopback.Shared(m, nacos.Prepare, javacaller.Prepare, javaprovider.Prepare, bluegreen.Build))
 }

@@ -1,5 +1,5 @@
-// Package javaprovider runs a Java Dubbo provider that knows nothing of this
-// module. It shows what a release makes of services without the SDK.
+// Package javaprovider runs a Java Dubbo provider that does not use this module. Tests use it to
+// show how a release works with services without the SDK.
 package javaprovider
 
 import (
@@ -23,7 +23,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 )
 
-// DubboVersion is the version of Dubbo that the provider runs on.
+// DubboVersion is the version of Dubbo that the provider uses.
 const DubboVersion = dubbojava.Version
 
 // Modes of registration.
@@ -33,44 +33,44 @@ const (
 	All         = "all"
 )
 
-// Config says what to provide.
+// Config configures a provider.
 type Config struct {
 	// Registry is the address of Nacos, such as "127.0.0.1:8848".
 	Registry string
-	// Group is the Nacos group to register in, "DEFAULT_GROUP" by default.
+	// Group is the Nacos group of the registration. The default is "DEFAULT_GROUP".
 	Group string
-	// Application is the provider's name.
+	// Application is the name of the provider.
 	Application string
-	// Mode is how it registers, [All] by default.
+	// Mode is the mode of registration. The default is [All].
 	Mode string
-	// Interface is the full name of the service, Methods are its methods, each from
-	// StringValue to StringValue.
+	// Interface is the full name of the service. Methods are its methods, which take and return a
+	// StringValue.
 	Interface string
 	Methods   []string
-	// Port is where it listens, over triple.
+	// Port is the port of the triple protocol.
 	Port int
-	// Reply is what every call is answered with.
+	// Reply is the reply to every call.
 	Reply string
-	// Parameters are Dubbo's parameters of the service. By interface they are
-	// metadata of the instance in Nacos. Keys and values hold no comma.
+	// Parameters are the Dubbo parameters of the service. In interface mode, Nacos stores them as
+	// metadata of the instance. Keys and values must not contain commas.
 	Parameters map[string]string
-	// RemoteMetadata keeps what a consumer by application has to know in Nacos and
-	// not at the provider.
+	// RemoteMetadata stores the metadata for consumers in application mode in Nacos instead of the
+	// provider.
 	RemoteMetadata bool
-	// Output, when set, receives what the libraries print.
+	// Output, if set, receives the output of the libraries.
 	Output io.Writer
 }
 
-// startTimeout bounds the time until a provider is registered.
-const startTimeout = 3 * time.Minute
+// startTimeout is the maximum time until a provider is registered.
+const startTimeout = 5 * time.Minute
 
 //go:embed java/Provider.java
 var source []byte
 
 func bundle() javabundle.Bundle { return dubbojava.Bundle("Provider", source) }
 
-// Prepare resolves and checks the provider's artifacts, which are those of the
-// Java caller. Pass it to loopback.Main.
+// Prepare downloads and checks the provider's artifacts, which are those of the Java caller. Pass
+// it to loopback.Main.
 func Prepare(ctx context.Context) error {
 	_, err := bundle().Resolve(ctx)
 	return err
@@ -82,13 +82,13 @@ type Provider struct {
 
 	dir     string
 	process *proc.Process
-	stdin   *os.File // our end
+	stdin   *os.File // the writing end
 }
 
-// Spawn starts a provider for a test and stops it at the test's end. A machine
-// without a JDK or Maven skips the test, or fails it when BLUEGREEN_REQUIRE_REAL
-// is 1. So does one without private networks: Dubbo takes no loopback address, it
-// would listen on all interfaces. Ready waits for the provider.
+// Spawn starts a provider and stops it when the test ends. Ready waits for the provider. Spawn
+// skips the test, or fails it with BLUEGREEN_REQUIRE_REAL=1, if the machine has no JDK, no Maven or
+// no private networks. Dubbo does not accept a loopback address, so without a private network it
+// would listen on all interfaces.
 func Spawn(t testing.TB, cfg Config) *Provider {
 	t.Helper()
 	if !loopback.Private() {
@@ -183,7 +183,7 @@ func (p *Provider) args(classes string, files *javabundle.Resolved) []string {
 	return append(args, "-cp", classes+string(os.PathListSeparator)+files.ClassPath(), "bluegreen.integration.Provider")
 }
 
-// pairs is key=value with commas between.
+// pairs returns the entries as key=value, separated by commas.
 func pairs(m map[string]string) string {
 	var all []string
 	for _, k := range slices.Sorted(maps.Keys(m)) {
@@ -202,8 +202,8 @@ func (p *Provider) Ready(t testing.TB) {
 	}
 }
 
-// Stop ends the process, which takes its registrations back, and removes its
-// files. It may be called twice.
+// Stop ends the process, which removes its registrations, and deletes its files. It may be called
+// twice.
 func (p *Provider) Stop() {
 	if p.stdin != nil {
 		_ = p.stdin.Close()

@@ -10,20 +10,17 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// sample is how many calls of a caller are judged: four standard deviations of its
-// part are 8 points at 1:9.
+// sample is the number of calls of a caller that a test evaluates. At 1:9, four standard deviations
+// of the share are 8 percentage points.
 const sample = 200
 
-// follow is how long a caller without the SDK may take to follow what the registry
-// says: a push of Nacos takes half a second.
-const follow = 4 * time.Second
-
-// TestJavaServiceInARelease is one story, because each start of a Java process
-// costs seconds: a Java service that stays neutral, and the same one guarded.
+// TestJavaServiceInARelease tests a Java service that is neutral, and then the same service with
+// registry/guard. It is a single test, because each start of a Java process takes seconds.
 func TestJavaServiceInARelease(t *testing.T) {
 	s := newStage(t)
 	began := time.Now()
@@ -35,8 +32,8 @@ func TestJavaServiceInARelease(t *testing.T) {
 	t.Logf("%.0f s without the start", time.Since(began).Seconds())
 }
 
-// registersAs: what the provider's parameters say of its half is metadata by
-// interface, and nowhere by application.
+// registersAs checks that the provider's parameters are metadata of its instance in interface mode,
+// and missing in application mode.
 func (s *stage) registersAs(t *testing.T) {
 	t.Helper()
 	for name, want := range map[string]map[int]string{byIface: {bluePort: "blue", greenPort: "green"}, stock: {bluePort: "", greenPort: ""}} {
@@ -52,10 +49,10 @@ func (s *stage) registersAs(t *testing.T) {
 	}
 }
 
-// notDeclared: an active channel cannot have the service; the refusal says which
-// instances, and who sees them.
+// notDeclared checks that an active channel cannot contain the service. The error must name its
+// instances and the callers that see them.
 func (s *stage) notDeclared(t *testing.T) {
-	eventually(t, "the callers report both instances", func() bool {
+	eventually.True(t, "the callers report both instances", func() bool {
 		for _, c := range s.callers {
 			if c.sdk != nil && len(c.sdk.State().Uncoloured) != 2 {
 				return false
@@ -78,9 +75,9 @@ func (s *stage) notDeclared(t *testing.T) {
 	}
 }
 
-// declaredNeutral: with --allow-neutral, and no process of the Java service to wait
-// for, the release goes through order, and the Java service serves both
-// colours all the time.
+// declaredNeutral releases with --allow-neutral and without a minimum number of processes for the
+// Java service. The release must work through order. The Java service serves both colours all the
+// time.
 func (s *stage) declaredNeutral(t *testing.T) {
 	control := s.store.With(store.WithNeutral(true), store.WithReplicas(map[string]int{stock: 0}))
 	s.must(t)(control.Activate(t.Context(), channel, sdk.Release{ID: "r1", Stable: sdk.Green}))
@@ -93,13 +90,13 @@ func (s *stage) declaredNeutral(t *testing.T) {
 	s.back(t, control)
 }
 
-// guarded: both halves follow the rules, for callers of all kinds.
+// guarded checks that both colours follow the rules for all kinds of callers.
 func (s *stage) guarded(t *testing.T) {
 	g := s.guard(t)
-	eventually(t, "the guard has coloured both names", func() bool {
+	eventually.True(t, "the guard has coloured both names", func() bool {
 		return s.all(t, func(i instance) bool { return i.Metadata["bg.color"] != "" })
 	})
-	eventually(t, "the callers see nobody without a colour", func() bool {
+	eventually.True(t, "the callers see nobody without a colour", func() bool {
 		for _, c := range s.callers {
 			if c.sdk != nil && len(c.sdk.State().Uncoloured) > 0 {
 				return false
@@ -107,7 +104,7 @@ func (s *stage) guarded(t *testing.T) {
 		}
 		return true
 	})
-	eventually(t, "control has heard of the colours", func() bool {
+	eventually.True(t, "control has heard of the colours", func() bool {
 		_, err := s.store.Activate(t.Context(), channel, sdk.Release{ID: "r2", Stable: sdk.Green})
 		if _, refused := errors.AsType[*store.RuleError](err); !refused && err != nil {
 			t.Fatal(err)
@@ -117,7 +114,7 @@ func (s *stage) guarded(t *testing.T) {
 	s.eachReachesBoth(t, "guarded")
 	s.must(t)(s.store.Share(t.Context(), channel, sdk.PerColor[int]{Blue: 1, Green: 9}))
 	for _, c := range s.callers {
-		eventually(t, c.name+" follows 1:9", func() bool {
+		eventually.True(t, c.name+" follows 1:9", func() bool {
 			by := c.sample(t)
 			ok := near(by.Blue, 0.1)
 			if ok {
@@ -127,8 +124,8 @@ func (s *stage) guarded(t *testing.T) {
 		})
 	}
 	s.drain(t, s.store)
-	<-time.After(follow)
 	for _, c := range s.callers {
+		eventually.True(t, c.name+" leaves blue", func() bool { return c.sample(t).Blue == 0 })
 		if by := c.sample(t); by.Blue > 0 {
 			t.Errorf("drained: %s made %d calls to blue, want none", c.name, by.Blue)
 		}
@@ -140,7 +137,7 @@ func (s *stage) guarded(t *testing.T) {
 	s.release(t)
 }
 
-// drain closes blue; the certificate says that it is drained.
+// drain closes blue and checks that the certificate reports it as drained.
 func (s *stage) drain(t *testing.T, control *store.Store) {
 	t.Helper()
 	certificate, err := control.Close(t.Context(), channel, sdk.Blue)
@@ -167,19 +164,19 @@ func (s *stage) must(t *testing.T) func(_ any, err error) {
 	}
 }
 
-// eachReachesBoth waits until every caller is answered by both halves.
+// eachReachesBoth waits until every caller has received answers from both colours.
 func (s *stage) eachReachesBoth(t *testing.T, when string) {
 	t.Helper()
 	for _, c := range s.callers {
-		eventually(t, c.name+" reaches both, "+when, func() bool {
+		eventually.True(t, c.name+" reaches both, "+when, func() bool {
 			by := c.sample(t)
 			return by.Blue > 0 && by.Green > 0
 		})
 	}
 }
 
-// overOrder makes calls to order, which calls the Java service, and checks which
-// halves of either answer.
+// overOrder makes calls to order, which calls the Java service. It checks which colours of the two
+// services answer.
 func (s *stage) overOrder(t *testing.T, wantOrder, wantStock sdk.PerColor[bool]) {
 	t.Helper()
 	for _, c := range s.callers {
@@ -199,7 +196,7 @@ func (s *stage) overOrder(t *testing.T, wantOrder, wantStock sdk.PerColor[bool])
 	}
 }
 
-// sample makes calls; none fails.
+// sample makes calls and checks that none fails.
 func (c *caller) sample(t *testing.T) sdk.PerColor[int] {
 	t.Helper()
 	replies, failed := c.call(sample)
@@ -213,7 +210,8 @@ func near(n int, p float64) bool {
 	return math.Abs(float64(n)-p*sample) <= 4*math.Sqrt(p*(1-p)*sample)
 }
 
-// release hands the service back, and checks that nothing is left of the guard.
+// release stops the control of the Java service and checks that its registrations contain no
+// changes by registry/guard any more.
 func (s *stage) release(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -227,7 +225,7 @@ func (s *stage) release(t *testing.T) {
 	if err := g.Err(); err != nil {
 		t.Fatalf("release: %v\n%s", err, g.Tail(10))
 	}
-	eventually(t, "nothing of the guard is left", func() bool {
+	eventually.True(t, "nothing of the guard is left", func() bool {
 		return s.all(t, func(i instance) bool {
 			return i.Enabled && i.Weight == 1 && i.Metadata["bg.color"] == "" && i.Metadata[guard.KeyGuard] == "" && i.Metadata["weight"] == ""
 		})

@@ -2,7 +2,6 @@ package javaprovider_test
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -13,30 +12,31 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/javaprovider"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
-	"github.com/bluegreen-go/bluegreen/internal/rulestest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const (
 	channel    = "checkout"
 	order      = "shop-order" // with the SDK
-	stock      = "java-stock" // without it
+	stock      = "java-stock" // without the SDK
 	orderIface = "bluegreen.java.Order"
 	stockIface = "bluegreen.java.Stock"
 	byIface    = "providers:" + stockIface + "::"
 	group      = "DEFAULT_GROUP"
 	rulesGroup = "BG_JAVA"
-	slowCall   = 15_000 // milliseconds: a machine that starts five JVMs is slow
+	slowCall   = 15_000 // milliseconds; a machine that starts five JVMs is slow
 	bluePort   = 21101
 	greenPort  = 21102
 )
 
-// modes are the ways to look for providers.
+// modes lists the modes of discovery.
 var modes = []string{dubbotest.Interface, dubbotest.Application}
 
-// stage is a Java service in two halves, a service with the SDK that calls it, and
-// callers of all kinds.
+// stage contains a Java service with two colours, a service with the SDK that calls it, and callers
+// of all kinds.
 type stage struct {
 	server  *nacos.Server
 	store   *store.Store
@@ -44,11 +44,11 @@ type stage struct {
 	events  []string
 }
 
-// caller is one that calls the Java service, directly or over order.
+// caller calls the Java service directly or through order.
 type caller struct {
 	name string
 	call func(n int) (byReply map[string]int, failed int)
-	sdk  *dubbotest.Node // nil: without the SDK
+	sdk  *dubbotest.Node // nil for a caller without the SDK
 }
 
 func newStage(t *testing.T) *stage {
@@ -62,7 +62,7 @@ func newStage(t *testing.T) *stage {
 		})
 	}
 	for _, name := range []string{byIface, stock} {
-		eventually(t, name+" has both", func() bool {
+		eventually.True(t, name+" has both", func() bool {
 			list, err := s.server.AdminList(t.Context(), group, name)
 			return err == nil && len(list) == 2
 		})
@@ -129,7 +129,7 @@ func (s *stage) javaCaller(t *testing.T, mode string) {
 	s.callers = append(s.callers, c)
 }
 
-// openStore makes the operator and the channel.
+// openStore creates the operator's store and the channel.
 func (s *stage) openStore(t *testing.T) {
 	t.Helper()
 	n := rulestest.Open(t, s.server.Addr(), rulesGroup)
@@ -147,14 +147,14 @@ func (s *stage) openStore(t *testing.T) {
 	}
 }
 
-// said reports whether control has told of something with all these words.
+// said reports whether an event of control contains all these words.
 func (s *stage) said(words ...string) bool {
 	return slices.ContainsFunc(s.events, func(e string) bool {
 		return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(e, w) })
 	})
 }
 
-// answered is who of a service's blue and green has answered.
+// answered returns the number of answers from each colour of a service.
 func answered(service string, replies map[string]int) (by sdk.PerColor[int]) {
 	for text, n := range replies {
 		for _, c := range sdk.Colors {
@@ -168,7 +168,7 @@ func answered(service string, replies map[string]int) (by sdk.PerColor[int]) {
 
 type instance = nacos.Instance
 
-// all reports whether something holds for both instances under both names.
+// all reports whether a condition is true for both instances under both names.
 func (s *stage) all(t *testing.T, ok func(instance) bool) bool {
 	t.Helper()
 	for _, name := range []string{byIface, stock} {
@@ -183,19 +183,19 @@ func (s *stage) all(t *testing.T, ok func(instance) bool) bool {
 	return true
 }
 
-// guard runs the guard beside the Java service.
+// guard runs `bluegreen registry guard` for the Java service.
 func (s *stage) guard(t *testing.T) *proc.Process {
 	t.Helper()
 	return s.command(t, "registry", "guard", stock, "--poll", "250ms", "--record", byIface, "--record", stock,
 		"--blue", fmt.Sprint("127.0.0.1:", bluePort), "--green", fmt.Sprint("127.0.0.1:", greenPort))
 }
 
-// command starts the command at the stage's Nacos.
+// command starts the bluegreen command with the address of the stage's Nacos.
 func (s *stage) command(t *testing.T, args ...string) *proc.Process {
 	t.Helper()
-	exe := os.Getenv(binaryEnv)
-	if _, err := os.Stat(exe); err != nil {
-		t.Fatalf("the command was not built: %v", err)
+	exe, err := bluegreen.Path()
+	if err != nil {
+		t.Fatal(err)
 	}
 	p, err := proc.Start(proc.Config{Path: exe, Dir: t.TempDir(), Args: append(args, "--nacos", s.server.Addr(), "--group", rulesGroup)})
 	if err != nil {
@@ -208,20 +208,4 @@ func (s *stage) command(t *testing.T, args ...string) *proc.Process {
 		}
 	})
 	return p
-}
-
-func eventually(t *testing.T, what string, check func() bool) {
-	t.Helper()
-	const limit = 2 * time.Minute
-	deadline := time.NewTimer(limit)
-	defer deadline.Stop()
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	for !check() {
-		select {
-		case <-tick.C:
-		case <-deadline.C:
-			t.Fatalf("not within %v: %s", limit, what)
-		}
-	}
 }

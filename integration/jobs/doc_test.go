@@ -1,5 +1,6 @@
-// Package jobs_test runs timed jobs on a real Nacos, in processes of their own that
-// are drained, killed, frozen, cut off and given wrong clocks. All of them write to
-// a log what they begin and end, and internal/joblog judges it: no item runs twice
-// at once, none begins a fire twice or misses one, none starts on a drained colour.
+// Package jobs_test runs timed jobs with a real Nacos. The jobs run in separate processes that are
+// drained, killed, frozen and disconnected, or have wrong clocks. All processes log the start and
+// end of their runs, and internal/test/joblog checks the log: runs of a shard must not overlap,
+// each trigger time must have exactly one run of each shard, and no run may start on a drained
+// colour.
 package jobs_test

@@ -5,19 +5,18 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
-	"github.com/bluegreen-go/bluegreen/internal/rulestest"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// channel is that of a service in a release.
+// channel is the channel of a service in a release.
 const channel = "shop"
 
-// drain closes blue while its items run, restarts one of its processes meanwhile, and
-// lets it in again. The operator is the real one: its certificate says when blue is
-// drained.
+// drain closes blue while its shards run, restarts one of its processes in the meantime, and opens
+// blue again. It uses the real control, whose certificate shows when blue is drained.
 func drain(t *testing.T, n *network) {
-	w := newWorld(t, program{Service: "drained", Address: n.addr, Every: 15 * time.Second, Items: 8, Takes: 10 * time.Second})
+	w := newTestService(t, program{Service: "drained", Address: n.addr, Every: 15 * time.Second, Items: 8, Takes: 10 * time.Second})
 	operator := store.New(rulestest.Open(t, n.addr, w.base.group()), store.WithAuthor("test"), store.WithPoll(250*time.Millisecond),
 		store.WithReplicas(map[string]int{w.base.Service: 2}), store.WithSettle(time.Second), store.WithQuiet(2*time.Second), store.WithTimeout(patience))
 	w.eventually("the operator reaches Nacos", func([]joblog.Entry) bool {
@@ -43,14 +42,15 @@ func drain(t *testing.T, n *network) {
 	}
 	must(operator.Activate(t.Context(), channel, sdk.Release{ID: "r1", Stable: sdk.Green}))
 
-	w.begun(w.next(0))
-	if got := len(running(w.entries(), ofBlue)); got != w.base.Items/2 {
-		t.Errorf("blue runs %d items, want half of %d", got, w.base.Items)
+	first := w.next(0)
+	w.begun(first)
+	if got := starts(w.entries(), func(e joblog.Entry) bool { return ofBlue(e) && e.Fire.Equal(first) }); len(got) != w.base.Items/2 {
+		t.Errorf("blue has begun %d items, want half of %d", len(got), w.base.Items)
 	}
 	w.closes(operator)
 
 	w.stop("blue 1")
-	w.start("blue 3", sdk.Blue) // it is born drained
+	w.start("blue 3", sdk.Blue) // starts drained
 	w.ready()
 	w.begun(w.next(0))
 
@@ -68,9 +68,9 @@ func drain(t *testing.T, n *network) {
 
 func ofBlue(e joblog.Entry) bool { return e.Color == sdk.Blue.String() }
 
-// closes closes blue. Until the certificate stands, no process may say that it is done
-// while an item runs in it.
-func (w *world) closes(operator *store.Store) {
+// closes closes blue. Until control issues the certificate, no process may report that it is
+// drained while one of its shards runs.
+func (w *testService) closes(operator *store.Store) {
 	w.t.Helper()
 	from := time.Now()
 	done := make(chan error, 1)
@@ -102,14 +102,14 @@ func (w *world) closes(operator *store.Store) {
 	}
 }
 
-// hear counts what blue's processes say of the job.
-func (w *world) hear(operator *store.Store, said map[string]int) {
+// hear counts the states that the processes of blue report for the job.
+func (w *testService) hear(operator *store.Store, said map[string]int) {
 	w.t.Helper()
 	reports, err := operator.Agents(w.t.Context())
 	if err != nil {
 		return
 	}
-	all := w.entries() // after the reports: an end is written before it is told
+	all := w.entries() // read after the reports, because a process logs the end of a run before it reports it
 	for _, r := range reports {
 		of, _ := r.Of(channel)
 		for _, work := range of.Work {
@@ -125,7 +125,7 @@ func (w *world) hear(operator *store.Store, said map[string]int) {
 	}
 }
 
-func (w *world) named(pid int) string {
+func (w *testService) named(pid int) string {
 	for name, p := range w.processes {
 		if p.PID() == pid {
 			return name

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/job"
 )
 
-// starts are the runs that match.
+// starts returns the starts of all matching runs.
 func starts(all []joblog.Entry, match func(joblog.Entry) bool) (found []joblog.Entry) {
 	for _, e := range all {
 		if !e.End && match(e) {
@@ -19,14 +19,14 @@ func starts(all []joblog.Entry, match func(joblog.Entry) bool) (found []joblog.E
 	return found
 }
 
-// by matches what a process did.
+// by returns a function that matches the entries of a process.
 func by(process string) func(joblog.Entry) bool {
 	return func(e joblog.Entry) bool { return e.Process == process }
 }
 
 func anybody(joblog.Entry) bool { return true }
 
-// endOf returns the end of a run, if it was written.
+// endOf returns the end of a run, if the log contains it.
 func endOf(all []joblog.Entry, start joblog.Entry) (joblog.Entry, bool) {
 	i := slices.IndexFunc(all, func(e joblog.Entry) bool { return e.End && e.Item == start.Item && e.Token == start.Token })
 	if i < 0 {
@@ -35,7 +35,7 @@ func endOf(all []joblog.Entry, start joblog.Entry) (joblog.Entry, bool) {
 	return all[i], true
 }
 
-// running are the runs of processes that have begun and not ended.
+// running returns the matching runs that have started and not ended.
 func running(all []joblog.Entry, match func(joblog.Entry) bool) []joblog.Entry {
 	return slices.DeleteFunc(starts(all, match), func(s joblog.Entry) bool {
 		_, ended := endOf(all, s)
@@ -43,10 +43,10 @@ func running(all []joblog.Entry, match func(joblog.Entry) bool) []joblog.Entry {
 	})
 }
 
-// delays are how long after their time runs began.
+// delays contains the delays between trigger times and starts.
 type delays []time.Duration
 
-// lateness is that of the runs whose time had come, as the cause says.
+// lateness returns the sorted delays of the runs with cause [job.Scheduled].
 func lateness(all []joblog.Entry) (d delays) {
 	for _, e := range starts(all, func(e joblog.Entry) bool { return e.Cause == string(job.Scheduled) }) {
 		d = append(d, e.At.Sub(e.Fire))

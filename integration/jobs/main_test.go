@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/proxy"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 func TestMain(m *testing.M) {
@@ -19,16 +20,12 @@ func TestMain(m *testing.M) {
 	os.Exit(loopback.Main(m, nacos.Prepare))
 }
 
-// longEnv set to 1 asks for the long form: 10,000 runs of items instead of some hundred.
-const longEnv = "BLUEGREEN_JOBS_LONG"
+// patience is the timeout for waits until a lease expires, which alone takes up to a minute and a
+// half.
+const patience = eventually.Limit + 90*time.Second
 
-func long() bool { return os.Getenv(longEnv) == "1" }
-
-// patience is for what takes a minute and a half by itself, on a machine that is busy.
-const patience = 4 * time.Minute
-
-// TestJobs has most cases run beside each other, each with a service of its own: they
-// spend their time waiting for leases to run out.
+// TestJobs runs most cases in parallel, each with a separate service, because they mostly wait for
+// leases to expire.
 func TestJobs(t *testing.T) {
 	n := newNetwork(t)
 	var all sync.WaitGroup
@@ -47,22 +44,22 @@ func TestJobs(t *testing.T) {
 	t.Run("Nacos crashes", func(t *testing.T) { nacosCrashes(t, n) })
 }
 
-// network is a Nacos and two ways to it.
+// network contains a Nacos and two connections to it.
 type network struct {
 	server *nacos.Server
-	addr   string // for all but one process
-	frail  string // for that one
-	line   line   // of frail
+	addr   string // for all processes except one
+	frail  string // for that process
+	line   line   // the line of frail
 }
 
-// line is a way that can swallow what is sent on it.
+// line is a connection that can drop all packets.
 type line interface {
 	Blackhole() error
 	Resume() error
 }
 
-// newNetwork starts a Nacos in a network of its own where that is to be had, else it
-// has a proxy for the line that can be cut.
+// newNetwork starts a Nacos in a private network. If the machine does not support this, it uses a
+// proxy for the line that can be cut.
 func newNetwork(t *testing.T) *network {
 	t.Helper()
 	space, err := loopback.NewSpace()

@@ -5,29 +5,30 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
-	"github.com/bluegreen-go/bluegreen/internal/rulestest"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// forever is longer than any test: such a run ends when it is told to.
+// forever is longer than any test. Such a run ends when its context ends.
 const forever = time.Hour
 
 func runsForever(p *program) { p.Takes = forever }
 
-// ownerDies kills a process in the middle of its items: they are run again at the
-// next fire, once their leases have run out.
+// ownerDies kills a process while its shards run. They must run again at the next trigger time,
+// after their leases have expired.
 func ownerDies(t *testing.T, n *network) {
-	w := newWorld(t, program{Service: "dies", Address: n.addr, Items: 4, Takes: time.Second})
+	w := newTestService(t, program{Service: "dies", Address: n.addr, Items: 4, Takes: time.Second})
 	lost := w.losesOwner()
 	w.begun(w.ask())
 	w.takenOver(lost)
 	w.fine()
 }
 
-// ownerDiesFailover is the same with items that may be begun again for the same fire.
+// ownerDiesFailover is like ownerDies, with failover: the shards must run again for the same
+// trigger time.
 func ownerDiesFailover(t *testing.T, n *network) {
-	w := newWorld(t, program{Service: "fails-over", Address: n.addr, Items: 4, Takes: time.Second, Failover: true})
+	w := newTestService(t, program{Service: "fails-over", Address: n.addr, Items: 4, Takes: time.Second, Failover: true})
 	w.rules.Again = true
 	lost := w.losesOwner()
 	w.eventually("the items are begun again", func(all []joblog.Entry) bool {
@@ -37,9 +38,9 @@ func ownerDiesFailover(t *testing.T, n *network) {
 	w.fine()
 }
 
-// losesOwner has two processes begin the items, and kills one. It returns what that
-// one ran.
-func (w *world) losesOwner() []joblog.Entry {
+// losesOwner starts the shards in two processes and kills one of them. It returns the runs of the
+// killed process.
+func (w *testService) losesOwner() []joblog.Entry {
 	w.t.Helper()
 	w.start("victim", sdk.Neutral, runsForever)
 	w.start("heir", sdk.Neutral)
@@ -53,9 +54,9 @@ func (w *world) losesOwner() []joblog.Entry {
 	return lost
 }
 
-// takenOver logs how long items were nobody's, which must be as long as somebody
-// might still run them.
-func (w *world) takenOver(lost []joblog.Entry) {
+// takenOver logs how long the shards had no owner. This must be at least as long as the lost
+// process could still have run them.
+func (w *testService) takenOver(lost []joblog.Entry) {
 	w.t.Helper()
 	all := w.entries()
 	for _, was := range lost {
@@ -72,11 +73,11 @@ func (w *world) takenOver(lost []joblog.Entry) {
 	}
 }
 
-// ownerFreezes stops a process for so long that its item is taken over. When it goes
-// on, nothing can keep it from being in the item beside the heir for a moment; that is
-// what the token is for. So here the log must not be fine.
+// ownerFreezes suspends a process until its shard has a new owner. When the process continues, it
+// runs for a moment at the same time as the new owner, which cannot be prevented. The token exists
+// for this case. The log must therefore contain an overlap.
 func ownerFreezes(t *testing.T, n *network) {
-	w := newWorld(t, program{Service: "freezes", Address: n.addr, Items: 2, Takes: time.Second})
+	w := newTestService(t, program{Service: "freezes", Address: n.addr, Items: 2, Takes: time.Second})
 	w.start("frozen", sdk.Neutral, runsForever)
 	w.start("heir", sdk.Neutral)
 	w.ready()
@@ -105,18 +106,18 @@ func ownerFreezes(t *testing.T, n *network) {
 	}
 }
 
-func (w *world) signal(name string, s syscall.Signal) {
+func (w *testService) signal(name string, s syscall.Signal) {
 	w.t.Helper()
 	if err := w.processes[name].Signal(s); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-// ownerCutOff takes the network from a process in the middle of its item, until that
-// was taken over. Meanwhile its colour is drained: when it is back, it has to heed
-// that, and not what it knew.
+// ownerCutOff disconnects a process during a run until its shard has a new owner. In this time, the
+// colour of the process is drained. After the reconnect, the process must follow the new rules and
+// not its old state.
 func ownerCutOff(t *testing.T, n *network) {
-	w := newWorld(t, program{Service: "cut-off", Address: n.addr, Every: 5 * time.Second, Items: 2, Takes: time.Second})
+	w := newTestService(t, program{Service: "cut-off", Address: n.addr, Every: 5 * time.Second, Items: 2, Takes: time.Second})
 	rules := rulestest.New(t, n.addr, w.base.group())
 	publish := func(blue sdk.Stage, share int) {
 		rules.Publish(rulestest.Active(channel, w.base.Service, sdk.PerColor[int]{Blue: share, Green: 1}, sdk.PerColor[sdk.Stage]{Blue: blue, Green: sdk.Full}))

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -19,29 +19,29 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// programEnv makes this binary a process that runs a job; its value is a program.
+// programEnv makes this binary run a job as a separate process. Its value is a program.
 const programEnv = "BLUEGREEN_JOBS_PROGRAM"
 
-// jobName is that of the only job of each service.
+// jobName is the name of the only job of each service.
 const jobName = "settle"
 
-// readyLine is what a process prints when it knows its part.
+// readyLine is the line that a process prints when it knows its shards.
 const readyLine = "READY"
 
-// program is what a process does. Its colour is in the environment, as always.
+// program configures a process. Its colour is in the environment, as in any process with the SDK.
 type program struct {
-	Name     string // in the log
+	Name     string // name in the log
 	Service  string
-	Address  string // of Nacos
+	Address  string // address of Nacos
 	Dir, Log string
-	Every    time.Duration // 0: only when a person asks
+	Every    time.Duration // interval of the schedule; 0 means that the job runs only on request
 	Items    int
-	Takes    time.Duration // each run, unless it is told to stop
-	Ahead    time.Duration // of the right time
+	Takes    time.Duration // duration of each run, unless its context ends
+	Ahead    time.Duration // deviation of the clock
 	Failover bool
 }
 
-// group is that of the service's rules: each has its own.
+// group returns the group of the service's rules. Each service has a separate group.
 func (p *program) group() string { return "JOBS_" + p.Service }
 
 func (p *program) nacos() sdknacos.Config {
@@ -50,15 +50,17 @@ func (p *program) nacos() sdknacos.Config {
 
 func (p *program) schedule() job.Schedule {
 	if p.Every == 0 {
-		return job.Cron("CRON_TZ=UTC 0 0 29 2 *") // not in most years
+		return job.Cron("CRON_TZ=UTC 0 0 29 2 *") // triggers only in leap years
 	}
 	return job.Every(p.Every)
 }
 
 func (p *program) options(shared job.Coordinator) []job.Option {
 	opts := []job.Option{job.WithCoordinator(shared), job.WithClock(func() time.Time { return time.Now().Add(p.Ahead) })}
-	if p.Every == 0 { // a process that thinks that nothing can be owed does not look whether anybody asks
+	if p.Every == 0 { // without a trigger time within the deadline, a process would not check for requested runs
 		opts = append(opts, job.WithStartingDeadline(10*365*24*time.Hour))
+	} else { // on a slow machine, delayed runs must not be dropped
+		opts = append(opts, job.WithMisfirePolicy(job.RunAll))
 	}
 	if p.Failover {
 		opts = append(opts, job.WithFailover())
@@ -66,8 +68,7 @@ func (p *program) options(shared job.Coordinator) []job.Option {
 	return opts
 }
 
-// programMain runs a program until SIGTERM, and then ends the process, if it was
-// started as one.
+// programMain runs a program until SIGTERM and then exits, if the process was started as one.
 func programMain() {
 	raw := os.Getenv(programEnv)
 	if raw == "" {
@@ -116,7 +117,7 @@ func (p *program) main() error {
 	return errors.Join(client.Shutdown(end), log.Close())
 }
 
-// ready waits until the process knows whether it runs items.
+// ready waits until the process knows whether it runs shards.
 func ready(ctx context.Context, j *job.Job) bool {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
@@ -132,7 +133,7 @@ func ready(ctx context.Context, j *job.Job) bool {
 	}
 }
 
-// run is the function of the job. It ends early when the process does.
+// run is the function of the job. It returns early when the process stops.
 func (p *program) run(ctx context.Context, leaving <-chan struct{}, log *joblog.File, it job.Item) error {
 	e := joblog.Entry{
 		At: time.Now(), Job: it.Job, Item: it.Number, Fire: it.Fire, Token: it.Token, Process: p.Name,

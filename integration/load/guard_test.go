@@ -11,6 +11,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -18,8 +19,7 @@ import (
 
 const guarded = "load-guarded"
 
-// plain registers an instance with a client that knows nothing of the rules, as a
-// Java provider does.
+// plain registers an instance with a client that does not follow the rules, like a Java provider.
 func (f *fleet) plain(ip string, metadata map[string]string) (deregister func(), register func()) {
 	f.t.Helper()
 	c, err := f.open(f.config())
@@ -43,7 +43,7 @@ func (f *fleet) plain(ip string, metadata map[string]string) (deregister func(),
 	}, register
 }
 
-// seen is what a caller sees, by address.
+// seen returns the addresses that a caller receives.
 func (f *fleet) seen(watch func() ([]model.Instance, error)) (ips []string) {
 	list, err := watch()
 	if err != nil {
@@ -56,8 +56,8 @@ func (f *fleet) seen(watch func() ([]model.Instance, error)) (ips []string) {
 	return ips
 }
 
-// TestGuardedServiceFollows drains one half of a service without the SDK, and
-// hands it back.
+// TestGuardedServiceFollows drains one colour of a service without the SDK. Then it checks that a
+// release of the service removes all changes of the guards.
 func TestGuardedServiceFollows(t *testing.T) {
 	f := &fleet{t: t, server: nacos.Shared(t)}
 	deregister, register := f.plain("10.0.0.1", map[string]string{"side": "blue", "weight": "0"})
@@ -71,7 +71,7 @@ func TestGuardedServiceFollows(t *testing.T) {
 	}
 	sees := func(what string, ips ...string) {
 		t.Helper()
-		f.eventually(what, func() bool { return slices.Equal(f.seen(watch), ips) })
+		eventually.True(f.t, what, func() bool { return slices.Equal(f.seen(watch), ips) })
 	}
 	sees("both are there", "10.0.0.1", "10.0.0.2")
 	source, err := sdk.NewMemorySource()
@@ -85,7 +85,7 @@ func TestGuardedServiceFollows(t *testing.T) {
 	}
 	f.publishStage(sdk.Full, 1)
 	guards := f.guard(api)
-	f.eventually("both are coloured and weighted", func() bool {
+	eventually.True(f.t, "both are coloured and weighted", func() bool {
 		list, _ := watch()
 		return len(list) == 2 && !slices.ContainsFunc(list, func(i model.Instance) bool {
 			return i.Weight != 100 || i.Metadata["weight"] != "100" || i.Metadata[registry.KeyColor] != i.Metadata["side"]
@@ -95,12 +95,12 @@ func TestGuardedServiceFollows(t *testing.T) {
 	sees("blue is drained", "10.0.0.2")
 	deregister()
 	register()
-	f.eventually("who is back within a minute is born drained", func() bool {
+	eventually.True(f.t, "who is back within a minute is born drained", func() bool {
 		list, err := api.List(t.Context(), "", guarded)
 		return err == nil && len(list) == 2 && !slices.ContainsFunc(list, func(i guard.Instance) bool { return i.IP == "10.0.0.1" && i.Enabled })
 	})
 	for i, g := range guards {
-		if got, want := g.Writes(), int64(2-i); got > want+1 { // the instance that came back may need one more
+		if got, want := g.Writes(), int64(2-i); got > want+1 { // the instance that has returned may need one more
 			t.Errorf("%s: %d edits, want about %d", sdk.Colors[i], got, want)
 		}
 		if err := g.Shutdown(context.Background()); err != nil {
@@ -116,7 +116,7 @@ func TestGuardedServiceFollows(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	f.eventually("handed back", func() bool {
+	eventually.True(f.t, "handed back", func() bool {
 		list, _ := watch()
 		return len(list) == 2 && !slices.ContainsFunc(list, func(i model.Instance) bool {
 			_, ours := i.Metadata[guard.KeyGuard]
@@ -146,7 +146,7 @@ func (f *fleet) guard(api *guard.Admin) (guards []*guard.Guard) {
 	return guards
 }
 
-// publishStage sets how far blue is in, and its share.
+// publishStage publishes the stage and the share of blue.
 func (f *fleet) publishStage(blue sdk.Stage, share int) {
 	f.t.Helper()
 	f.put(&sdk.Channel{

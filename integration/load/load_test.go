@@ -20,6 +20,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -28,10 +30,9 @@ const (
 	processes   = 50
 	subscribers = 5
 	service     = "load-order"
-	patience    = time.Minute // for what takes seconds on a quiet machine
 )
 
-// counting is a naming client that notes when it wrote.
+// counting is a naming client that records the times of its writes.
 type counting struct {
 	naming_client.INamingClient
 
@@ -52,21 +53,21 @@ func (c *counting) all() []time.Time {
 	return slices.Clone(c.writes)
 }
 
-// fleet is the processes of one service on one Nacos.
+// fleet contains the processes of one service on one Nacos.
 type fleet struct {
 	t       *testing.T
 	server  *nacos.Server
 	rules   *sdk.MemorySource
 	naming  []*counting
 	clients []*sdk.Client
-	pushes  atomic.Int64 // lists that subscribers were handed
+	pushes  atomic.Int64 // number of lists that subscribers have received
 	rev     int64
 }
 
 func (f *fleet) config() ([]constant.ServerConfig, constant.ClientConfig) {
 	return []constant.ServerConfig{*constant.NewServerConfig(f.server.Host(), uint64(f.server.Port()))}, constant.ClientConfig{
 		TimeoutMs: 10000, NotLoadCacheAtStart: true, UpdateCacheWhenEmpty: true, LogLevel: "error", UpdateThreadNum: 1,
-		LogDir: f.t.TempDir(), CacheDir: f.t.TempDir(), DisableUseSnapShot: true,
+		LogDir: tempdir.New(f.t), CacheDir: tempdir.New(f.t), DisableUseSnapShot: true,
 	}
 }
 
@@ -82,8 +83,8 @@ func newFleet(t *testing.T) *fleet {
 	t.Helper()
 	f := &fleet{t: t, server: nacos.Shared(t)}
 	var err error
-	// In memory: how soon rules arrive is measured elsewhere, and one connection to
-	// Nacos reads a document five times a second at most.
+	// Use rules in memory. Other tests measure the delivery of rules, and a connection to Nacos can
+	// read a document at most five times per second.
 	if f.rules, err = sdk.NewMemorySource(); err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +105,7 @@ func newFleet(t *testing.T) *fleet {
 	return f
 }
 
-// start starts one process; t.Fatal is not for goroutines.
+// start starts one process. It runs in a goroutine, where t.Fatal is not allowed.
 func (f *fleet) start(i int) {
 	id := sdk.Identity{Service: service, Color: sdk.Colors[i%2], Host: "host", PID: i + 1}
 	client, err := sdk.NewClient(id, f.rules, sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""))
@@ -128,7 +129,7 @@ func (f *fleet) start(i int) {
 	f.naming[i], f.clients[i] = c, client
 }
 
-// publish sets the share, and the bound of the delay before writes.
+// publish publishes the share and the maximum delay of writes.
 func (f *fleet) publish(blue, green int, jitter time.Duration) {
 	f.t.Helper()
 	f.put(&sdk.Channel{
@@ -150,11 +151,11 @@ func (f *fleet) put(ch *sdk.Channel, jitter time.Duration) {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	f.rules.Put(sdk.IndexDataID, index) // first: the change is to find the bound
+	f.rules.Put(sdk.IndexDataID, index) // before the channel, so that its change uses the new delay
 	f.rules.Put(sdk.ChannelDataID(ch.Name), doc)
 }
 
-// subscribe adds watchers of the service.
+// subscribe adds subscribers of the service.
 func (f *fleet) subscribe() {
 	for range subscribers {
 		c, err := f.open(f.config())
@@ -177,7 +178,7 @@ func (f *fleet) writes() []time.Time {
 	return all
 }
 
-// logged counts the lines of a log of the server that name the service.
+// logged counts the lines that name the service in a log of the server.
 func (f *fleet) logged(file, what string) int {
 	f.t.Helper()
 	b, err := os.ReadFile(filepath.Join(f.server.Home(), "logs", file))
@@ -193,30 +194,18 @@ func (f *fleet) logged(file, what string) int {
 	return n
 }
 
-func (f *fleet) eventually(what string, check func() bool) {
-	f.t.Helper()
-	deadline := time.After(patience)
-	for !check() {
-		select {
-		case <-time.After(50 * time.Millisecond):
-		case <-deadline:
-			f.t.Fatalf("not within %v: %s", patience, what)
-		}
-	}
-}
-
-// What the server's logs call a write of a client and a push to one.
+// The texts by which the server's logs identify a write of a client and a push to a client.
 const (
 	writeLine = "Client change for service"
 	pushLine  = "[PUSH-SUCC]"
 )
 
-// TestOneWritePerRecord flips the majority, so that every record changes, and
-// counts what reaches the server.
+// TestOneWritePerRecord changes the larger share, so that every record changes, and counts the
+// writes on the server.
 func TestOneWritePerRecord(t *testing.T) {
 	f := newFleet(t)
 	f.subscribe()
-	f.eventually("all are registered", func() bool {
+	eventually.True(f.t, "all are registered", func() bool {
 		list, err := f.server.AdminList(t.Context(), "DEFAULT_GROUP", service)
 		return err == nil && len(list) == processes
 	})
@@ -228,7 +217,7 @@ func TestOneWritePerRecord(t *testing.T) {
 			heard := f.pushes.Load()
 			began := time.Now()
 			f.publish(shares[i][0], shares[i][1], jitter)
-			f.eventually("every record says what the rules say", func() bool { return f.follows(shares[i][0], shares[i][1]) })
+			eventually.True(f.t, "every record says what the rules say", func() bool { return f.follows(shares[i][0], shares[i][1]) })
 			f.quiet()
 			all := f.writes()[before:]
 			if len(all) != processes {
@@ -244,7 +233,7 @@ func TestOneWritePerRecord(t *testing.T) {
 	}
 }
 
-// follows reports whether the server shows every record as the share has it.
+// follows reports whether all records on the server match the share.
 func (f *fleet) follows(blue, green int) bool {
 	list, err := f.server.AdminList(f.t.Context(), "DEFAULT_GROUP", service)
 	if err != nil || len(list) != processes {
@@ -262,14 +251,14 @@ func (f *fleet) follows(blue, green int) bool {
 	return true
 }
 
-// quietTime is longer than a reconcile interval and the look that follows a write.
+// quietTime is longer than a reconcile interval and the check that follows a write.
 const quietTime = 7 * time.Second
 
-// quiet waits until nothing was written for a while.
+// quiet waits until there were no writes for quietTime.
 func (f *fleet) quiet() {
 	f.t.Helper()
 	n, since := len(f.writes()), time.Now()
-	f.eventually("no more writes", func() bool {
+	eventually.True(f.t, "no more writes", func() bool {
 		if now := len(f.writes()); now != n {
 			n, since = now, time.Now()
 		}

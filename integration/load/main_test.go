@@ -1,5 +1,5 @@
-// Package load_test measures on a real Nacos what one change of the rules costs
-// the registry, and that a guarded service follows the rules.
+// Package load_test measures the load of one change of the rules on a real Nacos. It also checks
+// that a service with external instances (package registry/guard) follows the rules.
 package load_test
 
 import (
@@ -11,5 +11,5 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	os.Exit(loopback.Main(m, nacos.Prepare))
+	os.Exit(loopback.Shared(m, nacos.Prepare))
 }

@@ -1,9 +1,8 @@
-// Package loopback runs a test binary, with every server and child process that
-// it starts, inside a network of its own that consists of nothing but loopback.
-// Fixed ports never collide between test binaries, and a server that insists on
-// listening on all interfaces listens to nobody else.
+// Package loopback runs a test binary, with all servers and child processes that it starts, in a
+// private network that contains only a loopback interface. Fixed ports therefore cannot collide
+// between test binaries, and a server that listens on all interfaces is not reachable from outside.
 //
-// A test package uses it from TestMain:
+// A test package uses it in TestMain:
 //
 //	func TestMain(m *testing.M) { os.Exit(loopback.Main(m, nacos.Prepare)) }
 package loopback
@@ -16,8 +15,11 @@ import (
 	"os/signal"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
+
+	"github.com/bluegreen-go/bluegreen/integration/internal/shared"
 )
 
 // insideEnv marks the process that runs in the private network.
@@ -25,12 +27,12 @@ const insideEnv = "BLUEGREEN_LOOPBACK_INSIDE"
 
 // Main runs the tests and returns the exit code for os.Exit.
 //
-// The binary starts itself again in a new network namespace (as root, or in a
-// user namespace) and the tests run there. What needs the real network, such as
-// resolving artifacts, goes into prepare, which runs first and outside; its error
-// is printed, and whoever needs the result reports it again. Temporary files of
-// the tests are removed at the end, even when the tests crash. Where namespaces
-// are not to be had, a line on standard error says so and the tests run as they are.
+// The binary starts itself again in a new network namespace (as root, or in a user namespace) and
+// runs the tests there. The prepare functions run before that, outside the private network. Use
+// them for steps that need the real network, such as downloading artifacts. Main only prints their
+// errors, so code that needs their result must report the error again. Temporary files of the tests
+// are deleted at the end, even after a crash. If the machine does not support namespaces, Main
+// prints a message and runs the tests without them.
 func Main(m interface{ Run() int }, prepare ...func(context.Context) error) int {
 	if os.Getenv(insideEnv) != "" {
 		if err := loopbackUp(); err != nil {
@@ -39,11 +41,7 @@ func Main(m interface{ Run() int }, prepare ...func(context.Context) error) int 
 		}
 		return run(m)
 	}
-	for _, p := range prepare {
-		if err := p(context.Background()); err != nil {
-			fmt.Fprintln(os.Stderr, "loopback: preparing:", err)
-		}
-	}
+	doFirst(prepare)
 	code, err := inside()
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "loopback: NO PRIVATE NETWORK (%v): tests use this host's own loopback, and a port each of Nacos and RocketMQ listens on all its interfaces\n", err)
@@ -52,16 +50,41 @@ func Main(m interface{ Run() int }, prepare ...func(context.Context) error) int 
 	return code
 }
 
-// Private tells whether this process runs in a private network.
-func Private() bool { return os.Getenv(insideEnv) != "" }
+// Shared is like Main, for tests that use only the servers of nacos.Shared and rocketmq.Shared, or
+// servers that can use any port. Under cmd/suites, these tests run in the network of the shared
+// servers.
+func Shared(m interface{ Run() int }, prepare ...func(context.Context) error) int {
+	if os.Getenv(shared.Env) == "" {
+		return Main(m, prepare...)
+	}
+	doFirst(prepare)
+	return run(m)
+}
+
+func doFirst(prepare []func(context.Context) error) {
+	for _, p := range prepare {
+		if err := p(context.Background()); err != nil {
+			fmt.Fprintln(os.Stderr, "loopback: preparing:", err)
+		}
+	}
+}
+
+// Private reports whether this process runs in a private network.
+func Private() bool { return os.Getenv(insideEnv) != "" || os.Getenv(shared.Env) != "" }
+
+// Outside returns the environment for a test binary that must create a new private network,
+// although this process already runs in one.
+func Outside(env []string) []string {
+	return slices.DeleteFunc(slices.Clone(env), func(v string) bool { return strings.HasPrefix(v, insideEnv+"=") })
+}
 
 var atExit struct {
 	sync.Mutex
 	funcs []func()
 }
 
-// AtExit has f called after the last test, in reverse order of the calls, by the
-// process that ran the tests under Main.
+// AtExit registers a function that runs after the last test, in the process that has run the tests
+// under Main. The functions run in reverse order of their registration.
 func AtExit(f func()) {
 	atExit.Lock()
 	defer atExit.Unlock()
@@ -79,8 +102,7 @@ func run(m interface{ Run() int }) int {
 	return code
 }
 
-// inside runs this binary again in a new network. An error means that it did not
-// start.
+// inside runs this binary again in a new network. An error means that it did not start.
 func inside() (int, error) {
 	exe, err := os.Executable()
 	if err != nil {
@@ -90,7 +112,7 @@ func inside() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	// The kernel ties the child's life to the thread that started it.
+	// The kernel kills the child when the thread that started it ends.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	cmd := exec.Command(exe, os.Args[1:]...)
@@ -100,10 +122,10 @@ func inside() (int, error) {
 		return 0, err
 	}
 	defer os.RemoveAll(tmp)
-	cmd.Env = append(os.Environ(), insideEnv+"=1", "TMPDIR="+tmp)
+	cmd.Env = append(os.Environ(), insideEnv+"=1", "TMPDIR="+tmp, shared.Env+"=")
 	cmd.SysProcAttr = attr
-	// An interrupt reaches the whole process group and is the child's to handle;
-	// the others come to this process alone and are handed on.
+	// An interrupt is sent to the whole process group, so the child handles it itself. Other
+	// signals are sent only to this process, which forwards them.
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
 	defer signal.Stop(signals)

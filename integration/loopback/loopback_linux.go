@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// newNetwork makes the child live in a network namespace of its own; without
-// root that takes a user namespace, in which this user is root.
+// newNetwork returns the attributes that start a child in a new network namespace. Without root
+// privileges it also needs a user namespace, in which the user is root.
 func newNetwork() (*syscall.SysProcAttr, error) {
 	attr := &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
 	if os.Geteuid() != 0 {
@@ -20,7 +20,7 @@ func newNetwork() (*syscall.SysProcAttr, error) {
 	return attr, nil
 }
 
-// loopbackUp switches the namespace's loopback interface on.
+// loopbackUp activates the loopback interface of the namespace.
 func loopbackUp() error {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

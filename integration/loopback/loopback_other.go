@@ -7,10 +7,10 @@ import (
 	"syscall"
 )
 
-// newNetwork fails: network namespaces are a thing of Linux.
+// newNetwork returns an error, because only Linux has network namespaces.
 func newNetwork() (*syscall.SysProcAttr, error) {
 	return nil, errors.New("network namespaces need Linux")
 }
 
-// loopbackUp has nothing to do.
+// loopbackUp has no effect.
 func loopbackUp() error { return nil }

@@ -7,14 +7,12 @@ import (
 	"sync"
 )
 
-// Space is a further network beside the one that the tests run in, joined to it
-// by lines that a test can cut: a server inside is lost to those who reach it by
-// one line and still there for those who use another. Its methods may be called
-// concurrently.
+// Space is a network in addition to that of the tests. Lines connect the two, and a test can cut
+// each line separately: a server in the space is then unreachable for the clients on one line and
+// still reachable on the others. The methods of Space may be called concurrently.
 //
-// Between the tests' network and the space sits a third one, a router: it is
-// where packets vanish or are answered with a reset, so that the programs at both
-// ends meet what they would meet on a real network.
+// A router, which is a third network, connects the two. It drops packets or answers them with a
+// reset, so that the programs at both ends see the behaviour of a real network.
 type Space struct {
 	inside, router *os.File
 
@@ -22,7 +20,7 @@ type Space struct {
 	lines []*Line
 }
 
-// Line is a way into a Space. Its methods may be called concurrently.
+// Line is a connection to a Space. Its methods may be called concurrently.
 type Line struct {
 	space *Space
 	n     int
@@ -39,17 +37,17 @@ const (
 	reset
 )
 
-// ErrNoSpace says that this machine, or this user, cannot have further networks.
+// ErrNoSpace reports that this machine or user cannot create further networks.
 var ErrNoSpace = errors.New("loopback: no further network to be had")
 
-// maxLines bounds the lines of a space, which number their addresses.
+// maxLines is the maximum number of lines of a space. The addresses contain the number of the line.
 const maxLines = 200
 
-// Run runs f on a thread inside the space: what f listens on is there.
+// Run runs f on a thread in the space. If f listens on a port, the port is in the space.
 func (s *Space) Run(f func() error) error { return within(s.inside, f) }
 
-// Enter takes the calling thread, to which its goroutine must be locked, into the
-// space: a process that it starts is there. leave takes the thread back.
+// Enter moves the calling thread into the space. Its goroutine must be locked to the thread. A
+// process that the thread starts runs in the space. leave moves the thread back.
 func (s *Space) Enter() (leave func() error, err error) { return enter(s.inside) }
 
 // Join adds a line.
@@ -67,20 +65,20 @@ func (s *Space) Join() (*Line, error) {
 	return l, nil
 }
 
-// Addr is the address of the space at the line's far end, without a port.
+// Addr returns the address of the space on the line, without a port.
 func (l *Line) Addr() string { return fmt.Sprintf("10.77.%d.6", l.n) }
 
-// near is the tests' own address on the line.
+// near returns the address of the tests on the line.
 func (l *Line) near() string { return fmt.Sprintf("10.77.%d.1", l.n) }
 
-// Blackhole drops every packet, both ways, until Resume.
+// Blackhole drops all packets in both directions until Resume.
 func (l *Line) Blackhole() error { return l.turn(blackhole) }
 
-// Cut answers every packet into the space with a reset, until Resume: connections
-// break with the next packet on them, new ones are refused at once.
+// Cut answers all packets to the space with a reset until Resume. Existing connections break with
+// their next packet, and new ones are refused immediately.
 func (l *Line) Cut() error { return l.turn(reset) }
 
-// Resume lets packets pass.
+// Resume forwards packets again.
 func (l *Line) Resume() error { return l.turn(open) }
 
 func (l *Line) turn(to lineState) error {
@@ -100,23 +98,23 @@ func (l *Line) turn(to lineState) error {
 	return nil
 }
 
-// apply makes or undoes a state at the router.
+// apply adds or removes the settings of a state in the router.
 func (l *Line) apply(state lineState, verb string) error {
 	switch state {
-	case blackhole: // routes that swallow: nobody is told
+	case blackhole: // these routes drop packets without an answer
 		for _, addr := range []string{l.Addr(), l.near()} {
 			if err := ip(l.space.router, "route", verb, "blackhole", addr+"/32"); err != nil {
 				return err
 			}
 		}
-	case reset: // the router takes the address for its own and has no such connection
+	case reset: // the router takes over the address and has no such connection
 		return ip(l.space.router, "addr", verb, l.Addr()+"/32", "dev", "lo")
 	case open:
 	}
 	return nil
 }
 
-// lay builds the line: two pairs of interfaces, with the router in between.
+// lay creates the line: two pairs of interfaces with the router between them.
 func (l *Line) lay() error {
 	near, far := fmt.Sprintf("near%d", l.n), fmt.Sprintf("far%d", l.n)
 	a, b := fmt.Sprintf("a%d", l.n), fmt.Sprintf("b%d", l.n)
@@ -147,7 +145,7 @@ func (l *Line) lay() error {
 	return nil
 }
 
-// Close gives the networks up; they go with the last process inside.
+// Close releases the networks. They disappear with the last process inside them.
 func (s *Space) Close() {
 	_ = s.inside.Close()
 	_ = s.router.Close()

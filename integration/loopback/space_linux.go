@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// NewSpace makes a further network, empty but for loopback. It is to be had only
-// under [Main], where the tests are in a network of their own, and with the ip
-// command; the error wraps [ErrNoSpace] otherwise.
+// NewSpace creates a network that contains only a loopback interface. This needs the ip command,
+// and works only under [Main], in the private network of the tests. Otherwise the error wraps
+// [ErrNoSpace].
 func NewSpace() (*Space, error) {
 	if !Private() {
 		return nil, fmt.Errorf("%w: the tests are in the host's own", ErrNoSpace)
@@ -27,8 +27,8 @@ func NewSpace() (*Space, error) {
 	}
 	router, err := newSpace(map[string]string{
 		"ip_forward": "1",
-		// In a reset the far end's address is the router's own as well; what the far
-		// end sends must not be taken for forged.
+		// During a reset, the router also has the address of the far end. It must still accept
+		// packets from there.
 		"conf/all/accept_local": "1", "conf/default/accept_local": "1",
 		"conf/all/rp_filter": "0", "conf/default/rp_filter": "0",
 	})
@@ -39,7 +39,8 @@ func NewSpace() (*Space, error) {
 	return &Space{inside: inside, router: router}, nil
 }
 
-// newSpace makes one network with these settings; it lives as long as the file.
+// newSpace creates a network with the given settings. It exists as long as the returned file is
+// open.
 func newSpace(settings map[string]string) (f *os.File, err error) {
 	err = onThread(func() (func() error, error) { return move(func() error { return unix.Unshare(unix.CLONE_NEWNET) }) }, func() error {
 		if err := loopbackUp(); err != nil {
@@ -56,7 +57,7 @@ func newSpace(settings map[string]string) (f *os.File, err error) {
 	return f, err
 }
 
-// within runs f on a thread in that network; nil is the tests' own.
+// within runs f on a thread in a network; nil stands for the network of the tests.
 func within(network *os.File, f func() error) error {
 	if network == nil {
 		return f()
@@ -64,16 +65,16 @@ func within(network *os.File, f func() error) error {
 	return onThread(func() (func() error, error) { return enter(network) }, f)
 }
 
-// enter takes the calling thread into that network.
+// enter moves the calling thread into a network.
 func enter(network *os.File) (leave func() error, err error) {
 	return move(func() error { return unix.Setns(int(network.Fd()), unix.CLONE_NEWNET) })
 }
 
 const ownNetwork = "/proc/thread-self/ns/net"
 
-// move changes the calling thread's network, and says how to undo it. A thread
-// that stayed there would have to end, and the kernel ends with it the children
-// that were started by it, whoever did that.
+// move changes the network of the calling thread and returns a function that reverts this. If the
+// thread could not return, it would have to end. The kernel would then kill all children that were
+// started on this thread.
 func move(change func() error) (back func() error, err error) {
 	before, err := os.Open(ownNetwork)
 	if err != nil {
@@ -92,7 +93,7 @@ func move(change func() error) (back func() error, err error) {
 	}, nil
 }
 
-// onThread runs f on a thread of its own between enter and leave.
+// onThread runs f on a separate thread between enter and leave.
 func onThread(enter func() (leave func() error, err error), f func() error) error {
 	done := make(chan error, 1)
 	go func() {
@@ -102,7 +103,7 @@ func onThread(enter func() (leave func() error, err error), f func() error) erro
 			err = f()
 			if back := leave(); back != nil {
 				done <- back
-				return // still locked: the thread must not be used again
+				return // keep the thread locked, so that it ends with the goroutine
 			}
 		}
 		runtime.UnlockOSThread()
@@ -111,7 +112,7 @@ func onThread(enter func() (leave func() error, err error), f func() error) erro
 	return <-done
 }
 
-// ip runs the ip command in that network.
+// ip runs the ip command in a network.
 func ip(network *os.File, args ...string) error {
 	return within(network, func() error {
 		var out bytes.Buffer

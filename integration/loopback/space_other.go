@@ -4,7 +4,7 @@ package loopback
 
 import "os"
 
-// NewSpace fails: network namespaces are a thing of Linux.
+// NewSpace returns an error, because only Linux has network namespaces.
 func NewSpace() (*Space, error) { return nil, ErrNoSpace }
 
 func within(_ *os.File, f func() error) error { return f() }

@@ -12,10 +12,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 )
 
-// short is longer than a packet takes here, and than a busy machine lets it wait.
+// short is longer than the delay of a packet, even on a busy machine.
 const short = 300 * time.Millisecond
 
-// echo answers in the space on a port, all bytes that come.
+// echo starts a server in the space that returns all received bytes.
 func echo(t *testing.T, s *loopback.Space) (port string) {
 	t.Helper()
 	var l net.Listener
@@ -62,7 +62,7 @@ func dial(t *testing.T, line *loopback.Line, port string) peer {
 	return peer{t, c}
 }
 
-// says sends a byte and returns what became of the answer.
+// says sends a byte and returns the error from waiting for the answer.
 func (p peer) says(limit time.Duration) error {
 	p.t.Helper()
 	_ = p.SetDeadline(time.Now().Add(limit))

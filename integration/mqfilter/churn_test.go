@@ -17,11 +17,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Of the two members that each group has, one with the filter and one that knows
-// less of the history, one after the other leaves and joins again, under load: every
-// message is handled, by the group that owns it, whatever is written on it.
+// testChurn covers groups with two members each: one with the filter and one that knows an older
+// history. The members leave and join in turn under load. The group that owns a message must handle
+// it, whatever its properties are.
 func testChurn(t *testing.T, s *rocketmq.Server) {
-	w := newWorld(t, s, "churn")
+	w := newTestSubscription(t, s, "churn")
 	h := w.history(3)
 	source, err := sdk.NewMemorySource()
 	do(t, err)

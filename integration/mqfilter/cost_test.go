@@ -6,7 +6,6 @@ import (
 	"math"
 	"os"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,42 +15,30 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 
-// longEnv, when it is 1, measures; without, it is only looked whether each kind of
-// subscriber gets everything, and fetches as much as it should.
-const longEnv = "BLUEGREEN_FILTER_COST"
-
-// roundsEnv is how many rounds are measured, instead of five.
-const roundsEnv = "BLUEGREEN_FILTER_COST_ROUNDS"
-
 var arms = []string{plain, three, filtered, locked}
 
-// testCost is what a message costs its subscriber: the CPU time of a process of its
-// own, on the same broker and one kind after the other in each round.
+// testCost measures the CPU time that a subscriber needs for a message. Each subscriber runs in a
+// separate process on the same broker, one kind after the other in each round. Only the long form
+// has enough messages to measure the time. The sample checks that each kind of subscriber receives
+// all its messages and does not fetch too many.
 func testCost(t *testing.T, s *rocketmq.Server) {
-	long := os.Getenv(longEnv) == "1"
 	t.Run("as they come", func(t *testing.T) {
-		if n := 1500; !long {
-			compare(t, 1, func(name, kind string) taken { return measure(t, s, name, kind, n, n) })
-			return
-		}
-		compare(t, 5, func(name, kind string) taken { return measure(t, s, name, kind, 20_000, 2000) })
+		compare(t, soak.Pick(1, 5), func(name, kind string) taken { return measure(t, s, name, kind, soak.Pick(600, 20_000), 2000) })
 	})
-	t.Run("from a backlog", func(t *testing.T) {
-		if long {
+	if soak.On() {
+		t.Run("from a backlog", func(t *testing.T) {
 			compare(t, 5, func(name, kind string) taken { return measureBacklog(t, s, "backlog-"+name, kind, 150_000) })
-		}
-	})
+		})
+	}
 }
 
-// compare measures each kind in each round, in another order each time.
+// compare measures each kind in each round, in a different order each time.
 func compare(t *testing.T, rounds int, measure func(name, kind string) taken) {
 	t.Helper()
-	if v, err := strconv.Atoi(os.Getenv(roundsEnv)); err == nil {
-		rounds = v
-	}
 	perMessage, fetched := map[string][]float64{}, map[string][]float64{}
 	for round := range rounds {
 		for i := range arms {
@@ -69,7 +56,7 @@ func compare(t *testing.T, rounds int, measure func(name, kind string) taken) {
 		t.Logf("%-22s %s µs of CPU a message, %s times plain; fetched %s for each handled", kind,
 			spread(perMessage[kind]), spread(ratios), spread(fetched[kind]))
 	}
-	// What is fetched is counted before it is handled: some may be under way.
+	// Messages are counted as fetched before they are handled, so some may still be in progress.
 	for kind, want := range map[string]float64{three: 3, filtered: 1, locked: 1} {
 		if got := median(fetched[kind]); math.Abs(got-want) > 0.05 {
 			t.Errorf("%s: %.3f messages are fetched for each that is handled, want %v", kind, got, want)
@@ -77,11 +64,11 @@ func compare(t *testing.T, rounds int, measure func(name, kind string) taken) {
 	}
 }
 
-// measureBacklog sends messages of all three owners in turn before the subscriber
-// starts, so that it fetches as many as it can at a time. Its start counts as well.
+// measureBacklog sends messages of all three owners in turn before the subscriber starts, so that
+// it can fetch large batches. The result includes the start of the subscriber.
 func measureBacklog(t *testing.T, s *rocketmq.Server, name, kind string, n int) taken {
 	t.Helper()
-	w := newWorld(t, s, name)
+	w := newTestSubscription(t, s, name)
 	h := w.history(3)
 	doc, err := h.Document()
 	do(t, err)
@@ -91,9 +78,12 @@ func measureBacklog(t *testing.T, s *rocketmq.Server, name, kind string, n int) 
 	return c.await(int64(n))
 }
 
-// profileOf names the file for a CPU profile, if there is to be one.
+// profilesEnv is the environment variable with the directory for CPU profiles of the subscribers.
+const profilesEnv = "BLUEGREEN_FILTER_PROFILES"
+
+// profileOf returns the path for a CPU profile, or "" if none is required.
 func profileOf(name, kind string) string {
-	if dir := os.Getenv(longEnv + "_PROFILES"); dir != "" {
+	if dir := os.Getenv(profilesEnv); dir != "" {
 		return dir + "/" + name + "-" + kind
 	}
 	return ""
@@ -102,7 +92,7 @@ func profileOf(name, kind string) string {
 // measure sends messages of all three owners in turn to one subscriber.
 func measure(t *testing.T, s *rocketmq.Server, name, kind string, n, rate int) taken {
 	t.Helper()
-	w := newWorld(t, s, name)
+	w := newTestSubscription(t, s, name)
 	h := w.history(3)
 	doc, err := h.Document()
 	do(t, err)
@@ -116,17 +106,17 @@ func measure(t *testing.T, s *rocketmq.Server, name, kind string, n, rate int) t
 	return taken{Handled: at.Handled - before.Handled, Fetched: at.Fetched - before.Fetched, CPU: at.CPU - before.CPU}
 }
 
-// senders is how many send at the same time.
+// senders is the number of concurrent senders.
 const senders = 4
 
-// offer sends n messages at a rate in a second, some in each request, and returns
-// when they are sent.
-func (w *world) offer(h *mq.History, n, rate, batch int) {
+// offer sends n messages at a rate per second, in requests of batch messages, and returns when all
+// are sent.
+func (w *testSubscription) offer(h *mq.History, n, rate, batch int) {
 	w.t.Helper()
 	w.offerCounting(h, n, rate, batch, &atomic.Int64{})
 }
 
-func (w *world) offerCounting(h *mq.History, n, rate, batch int, done *atomic.Int64) {
+func (w *testSubscription) offerCounting(h *mq.History, n, rate, batch int, done *atomic.Int64) {
 	w.t.Helper()
 	var sent atomic.Int64
 	var all sync.WaitGroup
@@ -166,7 +156,7 @@ func sendBatch(ctx context.Context, p client.Producer, msgs []*primitive.Message
 var body = string(make([]byte, 100))
 
 // batch returns messages of all three owners in turn.
-func (w *world) batch(h *mq.History, from, n int) []*primitive.Message {
+func (w *testSubscription) batch(h *mq.History, from, n int) []*primitive.Message {
 	msgs := make([]*primitive.Message, n)
 	for i := range msgs {
 		text := []string{"", "#4711~" + channel + ":b:17", "#4711~" + channel + ":g:17"}[(from+i)%3]
@@ -184,7 +174,7 @@ func median(all []float64) float64 {
 	return s[len(s)/2]
 }
 
-// spread is the median with the least and the greatest.
+// spread returns the median, the minimum and the maximum.
 func spread(all []float64) string {
 	return fmt.Sprintf("%.2f (%.2f … %.2f)", median(all), slices.Min(all), slices.Max(all))
 }

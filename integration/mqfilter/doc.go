@@ -1,3 +1,3 @@
-// Package mqfilter has tests only: what consumers let a real RocketMQ filter for
-// them, and what that spares.
+// Package mqfilter tests the filters that consumers set in a real RocketMQ, and measures their
+// effect. It contains only tests.
 package mqfilter

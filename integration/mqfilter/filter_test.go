@@ -10,27 +10,28 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 )
 
-// kinds are texts and epochs that messages may have, and which groups fetch such a
-// message: b, g, and n for base, by a history of two epochs.
+// kinds contains combinations of epoch and text in messages, with the groups that fetch such a
+// message: b for blue, g for green and n for base. The history has two epochs.
 var kinds = []struct{ epoch, text, fetched string }{
 	{"", "", "n"},
 	{"1.00001111", "", "n"},
-	{"", "#7~order:b:1", "nb"}, // no epoch: base, though it looks as if it were blue's
+	{"", "#7~order:b:1", "nb"}, // without an epoch it belongs to the base group, although it contains a decision for blue
 	{"1.00001111", "#7~order:b:1", "b"},
 	{"2.00002222", "order:g:1", "g"},
-	{"2.00002222", "#7~order:g:1~stock:b:3", "gb"}, // of another channel blue
+	{"2.00002222", "#7~order:g:1~stock:b:3", "gb"}, // blue only in another channel
 	{"2.00002222", "#7~stock:b:3", "nb"},
 	{"2.00002222", "#7", "n"},
-	{"3.00003333", "#7~order:b:1", "nb"}, // an epoch that the history does not have
-	{"1.deadbeef", "#7~order:b:1", "nb"}, // of another timeline
-	{"1.0000111", "#7~order:b:1", "nb"},  // cut
+	{"3.00003333", "#7~order:b:1", "nb"}, // an epoch that the history does not contain
+	{"1.deadbeef", "#7~order:b:1", "nb"}, // from another timeline
+	{"1.0000111", "#7~order:b:1", "nb"},  // truncated
 	{"01.00001111", "#7~order:b:1", "nb"},
-	{"1.00001111", "#7~order:b", "n"},   // cut: no decision
-	{"1.00001111", "#7~order:b:", "b"},  // cut: a decision
+	{"1.00001111", "#7~order:b", "n"},   // truncated, without a decision
+	{"1.00001111", "#7~order:b:", "b"},  // truncated, with a decision
 	{"1.00001111", "~~order:g:x~", "g"}, // malformed
 	{"1.00001111", "#7~reorder:b:1", "nb"},
 	{"1.00001111", "#7~order:r:1", "n"},
@@ -38,10 +39,10 @@ var kinds = []struct{ epoch, text, fetched string }{
 	{"1.00001111", "it's :g: 'quoted' ü 中", "ng"},
 }
 
-// Each group gets what it owns, whatever is written on messages, and fetches no
-// more than it is certain to.
+// testKinds checks that each group handles the messages that it owns, whatever their properties
+// are, and that it does not fetch too many others.
 func testKinds(t *testing.T, s *rocketmq.Server) {
-	w := newWorld(t, s, "kinds")
+	w := newTestSubscription(t, s, "kinds")
 	h := w.history(2)
 	var all []*primitive.Message
 	fetched := map[byte]int64{}
@@ -57,14 +58,14 @@ func testKinds(t *testing.T, s *rocketmq.Server) {
 	for i, g := range w.groups() {
 		members["nbg"[i]] = w.join(d, g, h)
 	}
-	eventually(t, "all handled", func() bool { return w.count() == len(all) })
+	eventually.True(t, "all handled", func() bool { return w.count() == len(all) })
 	for i, m := range all {
 		if got, want := w.handled[fmt.Sprint(i)], w.ownerOf(h, m); !slices.Equal(got, []string{want}) {
 			t.Errorf("%+v: handled by %q, want %s", kinds[i], got, want)
 		}
 	}
 	for i, g := range w.groups() {
-		eventually(t, "no backlog of "+g, func() bool {
+		eventually.True(t, "no backlog of "+g, func() bool {
 			n, err := d.Backlog(t.Context(), g)
 			return err == nil && n == 0
 		})
@@ -75,7 +76,7 @@ func testKinds(t *testing.T, s *rocketmq.Server) {
 	}
 }
 
-// What the user selects is selected, and no less.
+// testSelectors checks that the filter does not change the selection of the user's selector.
 func testSelectors(t *testing.T, s *rocketmq.Server) {
 	for i, tt := range []struct {
 		selector consumer.MessageSelector
@@ -85,7 +86,7 @@ func testSelectors(t *testing.T, s *rocketmq.Server) {
 		{consumer.MessageSelector{Type: consumer.TAG, Expression: "*"}, "a it's Aa BB none"},
 		{consumer.MessageSelector{Type: consumer.SQL92, Expression: "TAGS = 'a' OR TAGS IS NULL -- and no more"}, "a none"},
 	} {
-		w := newWorld(t, s, fmt.Sprint("selectors", i))
+		w := newTestSubscription(t, s, fmt.Sprint("selectors", i))
 		h := w.history(1)
 		var want []string
 		for _, tag := range []string{"a", "it's", "Aa", "BB", "none"} { // Aa and BB have the same hash
@@ -101,10 +102,10 @@ func testSelectors(t *testing.T, s *rocketmq.Server) {
 		for _, g := range w.groups() {
 			w.join(d, g, h)
 		}
-		eventually(t, "all handled", func() bool { return w.count() >= len(want) })
+		eventually.True(t, "all handled", func() bool { return w.count() >= len(want) })
 		w.put(w.message("last", "", "", "a"), w.message("last", "", "", "a"), w.message("last", "", "", "a"), w.message("last", "", "", "a"))
 		want = append(want, "last")
-		eventually(t, "the last of each queue are handled", func() bool { w.mu.Lock(); defer w.mu.Unlock(); return len(w.handled["last"]) >= 4 })
+		eventually.True(t, "the last of each queue are handled", func() bool { w.mu.Lock(); defer w.mu.Unlock(); return len(w.handled["last"]) >= 4 })
 		w.mu.Lock()
 		for body, groups := range w.handled {
 			if !slices.Contains(want, body) || len(groups) != 1 && body != "last" {
@@ -115,11 +116,11 @@ func testSelectors(t *testing.T, s *rocketmq.Server) {
 	}
 }
 
-// A group may have members with and without the filter, and such that joined at
-// different epochs: whose expression the broker goes by, nothing is lost.
+// testMixed covers groups with members with and without the filter, and members that joined at
+// different epochs. No message may be lost, whichever member's expression the broker uses.
 func testMixed(t *testing.T, s *rocketmq.Server) {
 	for _, order := range []string{"with first", "without first", "epochs"} {
-		w := newWorld(t, s, strings.ReplaceAll(order, " ", "-"))
+		w := newTestSubscription(t, s, strings.ReplaceAll(order, " ", "-"))
 		h := w.history(3)
 		with, without := w.driver(h, consumer.MessageSelector{}, rmq.Config{BrokerFilter: true}), w.driver(h, consumer.MessageSelector{}, rmq.Config{})
 		early := w.driver(w.history(1), consumer.MessageSelector{}, rmq.Config{BrokerFilter: true})
@@ -138,7 +139,7 @@ func testMixed(t *testing.T, s *rocketmq.Server) {
 			owners[fmt.Sprint(i)] = w.ownerOf(h, m)
 			w.put(m)
 		}
-		eventually(t, "all handled", func() bool { return w.count() == n })
+		eventually.True(t, "all handled", func() bool { return w.count() == n })
 		again := 0
 		w.mu.Lock()
 		for body, groups := range w.handled {
@@ -156,17 +157,17 @@ func testMixed(t *testing.T, s *rocketmq.Server) {
 	}
 }
 
-// What nobody fetches is confirmed: of queues that have only foreign messages, by a
-// member that stays and by one that leaves at once.
+// testOffsets checks that the offsets of queues that contain only messages of other groups are
+// still committed, by a member that stays and by one that leaves immediately.
 func testOffsets(t *testing.T, s *rocketmq.Server) {
-	w := newWorld(t, s, "offsets")
+	w := newTestSubscription(t, s, "offsets")
 	h := w.history(1)
 	d := w.driver(h, consumer.MessageSelector{}, rmq.Config{BrokerFilter: true})
 	blue := w.groups()[1]
 	for i := range 40 {
 		w.put(w.message(fmt.Sprint(i), h.Stamp("").Property(), "#7~order:g:1", ""))
 	}
-	for i := range 8 { // for one queue or another
+	for i := range 8 { // to reach several queues
 		w.put(w.message(fmt.Sprint("blue", i), h.Stamp("").Property(), "#7~order:b:1", ""))
 	}
 	for i := range 400 {
@@ -174,17 +175,18 @@ func testOffsets(t *testing.T, s *rocketmq.Server) {
 	}
 	m, err := d.Join(t.Context(), blue, w.judge(blue, h))
 	do(t, err)
-	eventually(t, "blue's handled", func() bool { return w.count() == 8 })
+	eventually.True(t, "blue's handled", func() bool { return w.count() == 8 })
 	do(t, m.Leave(t.Context()))
 	if n, err := d.Backlog(t.Context(), blue); n > 0 || err != nil {
-		t.Logf("backlog after the leave: %d, %v", n, err) // who leaves during a pull leaves that to the next member
+		// A member that leaves during a pull does not commit it; the next member does.
+		t.Logf("backlog after the leave: %d, %v", n, err)
 	}
 	stays := w.join(d, blue, h)
-	eventually(t, "no backlog", func() bool { n, err := d.Backlog(t.Context(), blue); return err == nil && n == 0 })
+	eventually.True(t, "no backlog", func() bool { n, err := d.Backlog(t.Context(), blue); return err == nil && n == 0 })
 	for i := range 100 {
 		w.put(w.message(fmt.Sprint("later", i), h.Stamp("").Property(), "#7~order:g:1", ""))
 	}
-	eventually(t, "no backlog again", func() bool { n, err := d.Backlog(t.Context(), blue); return err == nil && n == 0 })
+	eventually.True(t, "no backlog again", func() bool { n, err := d.Backlog(t.Context(), blue); return err == nil && n == 0 })
 	if got := stays.Stats(); got != (mq.MemberStats{}) || w.count() != 8 {
 		t.Errorf("after all was confirmed, of 500 messages that are not blue's: %+v; %d handled, want 8", got, w.count())
 	}

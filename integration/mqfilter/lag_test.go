@@ -2,32 +2,32 @@ package mqfilter_test
 
 import (
 	"fmt"
-	"os"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 
-// inRequest is how many messages are sent in each request, so that the producer and
-// the broker leave the machine to the subscriber.
+// inRequest is the number of messages in each request. It is large, so that the producer and the
+// broker leave enough CPU time for the subscriber.
 const inRequest = 30
 
-// handlerWork is about 0.1 ms. With a handler that does nothing, 60 % of a core are
-// more than 20,000 messages a second: more than a broker on the same two cores sends.
+// handlerWork is the work of the handler, about 0.1 ms. With an empty handler, 60 % of a core would
+// correspond to more than 20,000 messages per second, which a broker on the same two cores cannot
+// send.
 const handlerWork = 1000
 
-// TestLag offers to each kind of subscriber what a plain consumer takes 60 % of a
-// core for, and looks how many messages wait. It measures only.
+// TestLag sends messages to each kind of subscriber at a rate that uses 60 % of a core in a plain
+// consumer, and measures the number of waiting messages. It checks no limits.
 func TestLag(t *testing.T) {
-	if os.Getenv(longEnv) != "1" {
-		t.Skipf("needs minutes of a quiet machine: %s=1", longEnv)
+	if !soak.On() {
+		t.Skipf("of the long form, %s=1: needs minutes of a quiet machine", soak.Env)
 	}
-	s := rocketmq.RunT(t, filtering)
+	s := rocketmq.Shared(t)
 	const goal = 0.6
 	rate := 4000
 	for try := range 5 {
@@ -38,11 +38,7 @@ func TestLag(t *testing.T) {
 		}
 		rate = int(float64(rate) * min(2, max(0.5, goal/l.share)))
 	}
-	rounds := 2
-	if v, err := strconv.Atoi(os.Getenv(longEnv + "_ROUNDS")); err == nil {
-		rounds = v
-	}
-	for round := range rounds {
+	for round := range 2 {
 		for i := range arms {
 			kind := arms[(i+round)%len(arms)]
 			t.Logf("%v", measureLag(t, s, fmt.Sprintf("lag-%d-%d", round, i), kind, rate, 30*time.Second))
@@ -50,17 +46,17 @@ func TestLag(t *testing.T) {
 	}
 }
 
-// lag is what came of an offer.
+// lag is the result of one measurement.
 type lag struct {
 	kind         string
 	rate         int
-	achieved     float64 // messages sent in a second
-	share        float64 // of a core
+	achieved     float64 // messages sent per second
+	share        float64 // fraction of a core
 	perMessage   time.Duration
-	fetched      float64       // for each that is handled
-	middle, most int64         // messages that waited: after half of the time, and at most
-	end          int64         // when the last was sent
-	done         time.Duration // after that, until none waits
+	fetched      float64       // number of fetched messages for each handled one
+	middle, most int64         // waiting messages after half of the time, and their maximum
+	end          int64         // waiting messages when the last message was sent
+	done         time.Duration // time from then until no message was waiting
 }
 
 func (l lag) String() string {
@@ -70,7 +66,7 @@ func (l lag) String() string {
 
 func measureLag(t *testing.T, s *rocketmq.Server, name, kind string, rate int, length time.Duration) lag {
 	t.Helper()
-	w := newWorld(t, s, name)
+	w := newTestSubscription(t, s, name)
 	h := w.history(3)
 	doc, err := h.Document()
 	do(t, err)
@@ -108,8 +104,8 @@ func measureLag(t *testing.T, s *rocketmq.Server, name, kind string, rate int, l
 	return l
 }
 
-// offering offers in the background; the channel is closed when all is sent.
-func (w *world) offering(h *mq.History, n, rate int, sent *atomic.Int64) <-chan struct{} {
+// offering sends messages in the background. The channel is closed when all are sent.
+func (w *testSubscription) offering(h *mq.History, n, rate int, sent *atomic.Int64) <-chan struct{} {
 	w.t.Helper()
 	over := make(chan struct{})
 	var all sync.WaitGroup

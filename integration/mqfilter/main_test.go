@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -25,49 +26,45 @@ import (
 func TestMain(m *testing.M) {
 	conformance.SilenceClients()
 	subscriberMain()
-	os.Exit(loopback.Main(m, rocketmq.Prepare))
+	os.Exit(loopback.Shared(m, rocketmq.Prepare))
 }
 
-// patience is for what takes some seconds, on a machine that is busy.
-const patience = 3 * time.Minute
-
-// filtering is a broker that filters, and does not refuse messages because it was
-// busy for a moment.
-var filtering = rocketmq.Options{Properties: map[string]string{"enablePropertyFilter": "true", "waitTimeMillsInSendQueue": "60000"}}
-
-// TestFilter is the broker's part of the choice of messages.
+// TestFilter tests the selection of messages by the broker.
 func TestFilter(t *testing.T) {
-	s := rocketmq.RunT(t, filtering)
-	t.Run("each kind of message", func(t *testing.T) { testKinds(t, s) })
-	t.Run("with the user's selector", func(t *testing.T) { testSelectors(t, s) })
-	t.Run("members with and without", func(t *testing.T) { testMixed(t, s) })
-	t.Run("offsets", func(t *testing.T) { testOffsets(t, s) })
-	t.Run("members that come and go", func(t *testing.T) { testChurn(t, s) })
-	t.Run("share", func(t *testing.T) { testShare(t, s) })
-	t.Run("cost", func(t *testing.T) { testCost(t, s) })
+	for name, test := range map[string]func(*testing.T, *rocketmq.Server){
+		"each kind of message": testKinds, "with the user's selector": testSelectors, "members with and without": testMixed,
+		"offsets": testOffsets, "members that come and go": testChurn, "share": testShare, "cost": testCost,
+	} {
+		t.Run(name, func(t *testing.T) {
+			if !soak.On() { // the long form measures the cost, so it runs sequentially
+				t.Parallel()
+			}
+			test(t, rocketmq.Shared(t))
+		})
+	}
 }
 
 const channel = "order"
 
-// world is a subscription of its own on the broker.
-type world struct {
+// testSubscription is a separate subscription on the broker.
+type testSubscription struct {
 	t     *testing.T
 	names []string
 	sub   mq.Subscription
 	send  client.Producer
 
 	mu      sync.Mutex
-	handled map[string][]string // the groups that handled a message, by its body
+	handled map[string][]string // the groups that have handled a message, by its body
 }
 
-func newWorld(t *testing.T, s *rocketmq.Server, name string) *world {
+func newTestSubscription(t *testing.T, s *rocketmq.Server, name string) *testSubscription {
 	t.Helper()
-	w := &world{t: t, names: []string{s.NameServer().Addr()}, sub: mq.Subscription{Group: "g-" + name, Topic: "t-" + name}, handled: map[string][]string{}}
+	w := &testSubscription{t: t, names: []string{s.NameServer().Addr()}, sub: mq.Subscription{Group: "g-" + name, Topic: "t-" + name}, handled: map[string][]string{}}
 	admin, err := rmq.NewAdmin(w.names, primitive.Credentials{})
 	do(t, err)
 	defer admin.Close()
 	do(t, admin.EnsureTopic(t.Context(), w.sub.Topic, 4))
-	for _, g := range w.groups() {
+	for _, g := range append(w.groups(), w.sub.Group+plainSuffix) {
 		do(t, admin.EnsureGroup(t.Context(), g))
 	}
 	w.send, err = client.NewProducer(producer.WithNsResolver(primitive.NewPassthroughResolver(w.names)),
@@ -78,7 +75,7 @@ func newWorld(t *testing.T, s *rocketmq.Server, name string) *world {
 	return w
 }
 
-func (w *world) groups() []string {
+func (w *testSubscription) groups() []string {
 	var all []string
 	for _, c := range []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green} {
 		all = append(all, mq.GroupOf(w.sub.Group, c))
@@ -86,9 +83,9 @@ func (w *world) groups() []string {
 	return all
 }
 
-// history returns one of so many epochs, of which the subscription is open since
-// the first. Those of the same world go on from each other.
-func (w *world) history(epochs int) *mq.History {
+// history returns a history with the given number of epochs. It contains the subscription from the
+// first epoch on. Longer histories of the same subscription continue shorter ones.
+func (w *testSubscription) history(epochs int) *mq.History {
 	w.t.Helper()
 	h, err := mq.ParseHistory("")
 	do(w.t, err)
@@ -102,8 +99,8 @@ func (w *world) history(epochs int) *mq.History {
 
 func mark(epoch int) string { return fmt.Sprintf("%08x", epoch*0x1111) }
 
-// driver returns a driver that knows a history.
-func (w *world) driver(h *mq.History, selector consumer.MessageSelector, c rmq.Config) *rmq.Driver {
+// driver returns a driver that uses the history h.
+func (w *testSubscription) driver(h *mq.History, selector consumer.MessageSelector, c rmq.Config) *rmq.Driver {
 	w.t.Helper()
 	source, err := sdk.NewMemorySource()
 	do(w.t, err)
@@ -117,7 +114,7 @@ func (w *world) driver(h *mq.History, selector consumer.MessageSelector, c rmq.C
 	return d
 }
 
-func (w *world) handle(ctx context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+func (w *testSubscription) handle(ctx context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 	of, _ := primitive.GetConsumerCtx(ctx)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -127,14 +124,14 @@ func (w *world) handle(ctx context.Context, all ...*primitive.MessageExt) (consu
 	return consumer.ConsumeSuccess, nil
 }
 
-func (w *world) count() int {
+func (w *testSubscription) count() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.handled)
 }
 
-// join makes a member that goes by the history, and leaves at the end.
-func (w *world) join(d *rmq.Driver, group string, h *mq.History) mq.Member {
+// join adds a member that uses the history h. It leaves when the test ends.
+func (w *testSubscription) join(d *rmq.Driver, group string, h *mq.History) mq.Member {
 	w.t.Helper()
 	m, err := d.Join(w.t.Context(), group, w.judge(group, h))
 	do(w.t, err)
@@ -146,14 +143,14 @@ func (w *world) join(d *rmq.Driver, group string, h *mq.History) mq.Member {
 	return m
 }
 
-func (w *world) judge(group string, h *mq.History) mq.Judge {
+func (w *testSubscription) judge(group string, h *mq.History) mq.Judge {
 	return func(_ context.Context, _ string, s mq.Stamp) (bool, error) {
 		return mq.GroupOf(w.sub.Group, mq.Owner(h, w.sub, s).Color) == group, nil
 	}
 }
 
-// message is one of the topic; text and epoch are left out if they are empty.
-func (w *world) message(body, epoch, text, tag string) *primitive.Message {
+// message returns a message for the topic, without the properties that are empty.
+func (w *testSubscription) message(body, epoch, text, tag string) *primitive.Message {
 	m := primitive.NewMessage(w.sub.Topic, []byte(body))
 	m.WithProperty(mq.KeyEpoch, epoch)
 	m.WithProperty(tracing.Key, text)
@@ -163,13 +160,13 @@ func (w *world) message(body, epoch, text, tag string) *primitive.Message {
 	return m
 }
 
-// ownerOf is the group that owns a message.
-func (w *world) ownerOf(h *mq.History, m *primitive.Message) string {
+// ownerOf returns the group that owns a message.
+func (w *testSubscription) ownerOf(h *mq.History, m *primitive.Message) string {
 	s, _ := mq.ReadStamp(m.GetProperty(mq.KeyEpoch), m.GetProperty(tracing.Key))
 	return mq.GroupOf(w.sub.Group, mq.Owner(h, w.sub, s).Color)
 }
 
-func (w *world) put(all ...*primitive.Message) {
+func (w *testSubscription) put(all ...*primitive.Message) {
 	w.t.Helper()
 	for _, m := range all {
 		do(w.t, sendBatch(w.t.Context(), w.send, []*primitive.Message{m}))
@@ -180,19 +177,5 @@ func do(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	deadline := time.After(patience)
-	for !holds() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("not within %v: %s", patience, what)
-		}
 	}
 }

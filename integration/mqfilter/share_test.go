@@ -13,23 +13,24 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// by is which process handled a message, for which group.
+// by identifies the process and the group that have handled a message.
 type by struct {
 	process sdk.Color
 	group   string
 }
 
-// A colour with a share of 1:99 that is not promoted handles its share of the
-// messages that begin a request, none of the base group, and fetches no others.
+// testShare covers a colour with a share of 1:99 at stage consuming. It must handle its share of
+// the messages that start a request and none of the base group, and must not fetch others.
 func testShare(t *testing.T, s *rocketmq.Server) {
 	const coloured, base, part = 3000, 300, 0.01
-	w := newWorld(t, s, "share")
+	w := newTestSubscription(t, s, "share")
 	source, err := sdk.NewMemorySource(&sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: channel, Revision: 17, State: sdk.Active, Services: []string{"shop"},
 		Share: sdk.PerColor[int]{Blue: 1, Green: 99}, Stage: sdk.PerColor[sdk.Stage]{Blue: sdk.Consuming, Green: sdk.Full}, WhenEmpty: sdk.UseOther,
@@ -80,7 +81,7 @@ func testShare(t *testing.T, s *rocketmq.Server) {
 	for i := range base {
 		w.put(w.message(fmt.Sprint("base ", i), "", "", ""))
 	}
-	eventually(t, "all are handled", func() bool {
+	eventually.True(t, "all are handled", func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		return len(handled) == coloured+base
@@ -98,7 +99,7 @@ func testShare(t *testing.T, s *rocketmq.Server) {
 		t.Errorf("blue handled %d messages of base", n)
 	}
 	got, sigma := float64(counts[by{sdk.Blue, w.sub.Group + "__blue"}]), math.Sqrt(coloured*part*(1-part))
-	if math.Abs(got-coloured*part) > 5*sigma { // one failure in a million runs
+	if math.Abs(got-coloured*part) > 5*sigma { // fails in one of a million correct runs
 		t.Errorf("blue handled %v of %d, want %v ± %.0f", got, coloured, coloured*part, 5*sigma)
 	}
 	if n := fetched[sdk.Blue]; n > coloured/10 {

@@ -20,14 +20,15 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Kinds of subscribers: a plain consumer of one group, and a process that runs the
-// three groups of a subscription, as one does while the other colour is drained.
+// Kinds of subscribers: a plain consumer of one group, and processes that run the three groups of a
+// subscription, as a process does while the other colour is drained.
 const (
 	plain    = "plain"
 	three    = "three groups"
@@ -35,7 +36,10 @@ const (
 	locked   = "filtered, queue locks"
 )
 
-// envSubscriber, in a child, says what it is: a spec.
+// plainSuffix follows the name of the subscription in the group of a plain consumer.
+const plainSuffix = "-plain"
+
+// envSubscriber makes this binary run as a subscriber. Its value is a spec.
 const envSubscriber = "BLUEGREEN_FILTER_SUBSCRIBER"
 
 type spec struct {
@@ -43,18 +47,18 @@ type spec struct {
 	NameServer string
 	Sub        mq.Subscription
 	History    string // the document
-	Profile    string // file for a CPU profile; "": none
-	Work       int    // of the handler, see work
+	Profile    string // file for a CPU profile, or "" for none
+	Work       int    // amount of work in the handler, see work
 }
 
-// taken is what a subscriber says when it is ready, and each time it is asked.
+// taken contains the counters of a subscriber. It sends them when it is ready, and on each request.
 type taken struct {
 	Handled, Fetched int64
-	CPU              time.Duration // of the process, since it began
+	CPU              time.Duration // of the process since its start
 	Err              string
 }
 
-// subscriberMain is a child's main function; it returns in the parent.
+// subscriberMain runs a subscriber and exits if this process was started as one.
 func subscriberMain() {
 	text := os.Getenv(envSubscriber)
 	if text == "" {
@@ -72,7 +76,8 @@ func subscriberMain() {
 	os.Exit(0)
 }
 
-// subscribe runs until standard input ends, and answers each line that comes there.
+// subscribe runs until standard input is closed. It answers each line from there with the current
+// counters.
 func subscribe(s spec) error {
 	var handled atomic.Int64
 	handle := func(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
@@ -113,7 +118,7 @@ func subscribe(s spec) error {
 	}
 }
 
-// work takes about 0.1 µs of CPU time for each time and a body of 100 bytes.
+// work needs about 0.1 µs of CPU time for each of times, with a body of 100 bytes.
 func work(times int, body []byte) {
 	h := fnv.New32a()
 	for range times {
@@ -123,7 +128,7 @@ func work(times int, body []byte) {
 
 func subscribePlainly(s spec, handle rmq.Handler) (fetched func() int64, err error) {
 	c, err := client.NewPushConsumer(consumer.WithNsResolver(primitive.NewPassthroughResolver([]string{s.NameServer})),
-		consumer.WithGroupName(s.Sub.Group+"-plain"), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset),
+		consumer.WithGroupName(s.Sub.Group+plainSuffix), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset),
 		consumer.WithPullThresholdForQueue(rmq.DefaultPullThreshold))
 	if err == nil {
 		err = c.Subscribe(s.Sub.Topic, consumer.MessageSelector{}, handle)
@@ -225,7 +230,7 @@ func failure(text string) error {
 	return errors.New(text)
 }
 
-// now returns what it has taken until now.
+// now returns the current counters.
 func (c *subscriber) now() taken {
 	c.t.Helper()
 	_, err := fmt.Fprintln(c.in)
@@ -233,10 +238,10 @@ func (c *subscriber) now() taken {
 	return c.read()
 }
 
-// await waits until it has handled so many.
+// await waits until the subscriber has handled n messages.
 func (c *subscriber) await(n int64) (at taken) {
 	c.t.Helper()
-	eventually(c.t, fmt.Sprintf("%s: %d handled", c.kind, n), func() bool {
+	eventually.True(c.t, fmt.Sprintf("%s: %d handled", c.kind, n), func() bool {
 		at = c.now()
 		return at.Handled >= n
 	})

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// What makes members repeat messages.
+// Events after which members may repeat messages.
 const (
 	killed    = "a kill"
 	restarted = "a restart of the broker"
@@ -13,8 +13,8 @@ const (
 	unknown   = "nothing"
 )
 
-// aftermath is how long after its cause a message may be repeated: members look every
-// 20 s who has which queue.
+// aftermath is how long after such an event a message may be repeated. Members check the assignment
+// of the queues every 20 s.
 const aftermath = 40 * time.Second
 
 type cause struct {
@@ -22,16 +22,16 @@ type cause struct {
 	at   time.Time
 }
 
-// note says that something happens now.
-func (w *world) note(what string) {
+// note records an event with the current time.
+func (w *testSubscriber) note(what string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.causes = append(w.causes, cause{what, time.Now()})
 }
 
-// repeated counts the messages that a group handled once more, by what explains it;
-// w.mu is held.
-func (w *world) repeated() map[string]int {
+// repeated counts the messages that a group has handled more than once, by the event that explains
+// it. The caller holds w.mu.
+func (w *testSubscriber) repeated() map[string]int {
 	why := map[string]int{}
 	for _, all := range w.by {
 		slices.SortFunc(all, func(a, b handling) int { return a.Began.Compare(b.Began) })
@@ -44,7 +44,7 @@ func (w *world) repeated() map[string]int {
 	return why
 }
 
-func (w *world) explain(at time.Time) string {
+func (w *testSubscriber) explain(at time.Time) string {
 	why := unknown
 	for _, c := range w.causes {
 		if c.at.Before(at) && at.Sub(c.at) < aftermath && (why == unknown || c.what != joined) {

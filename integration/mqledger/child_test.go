@@ -13,23 +13,24 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// envNode makes this binary a subscriber; its value is a childConfig.
+// envNode makes this binary run as a subscriber. Its value is a childConfig.
 const envNode = "BLUEGREEN_LEDGER_NODE"
 
 type childConfig struct {
 	Color     sdk.Color
 	Names     string
-	Late      time.Duration // by which it hears of handovers
+	Late      time.Duration // delay with which it learns of a consumer group migration
 	Documents map[string]string
 }
 
-// command and answer are the lines that parent and child exchange: a document, or
-// a question whether the child is ready; a message that was handled, a report of the
-// process, or the answer.
+// command and answer are the lines between parent and child. A command contains a document, or asks
+// whether the child is ready. An answer contains a handled message, a report of the process, or the
+// reply to a command.
 type command struct {
 	ID              int
 	DataID, Content string
@@ -43,7 +44,7 @@ type answer struct {
 	Report  *sdk.Report
 }
 
-// tell sends an answer to the parent. It is the child's reporter, too.
+// tell sends an answer to the parent. It is also the reporter of the child.
 type tell func(answer)
 
 var _ sdk.Reporter = tell(nil)
@@ -54,11 +55,12 @@ func (t tell) Report(_ context.Context, r sdk.Report) error {
 	return nil
 }
 
-// Close implements [sdk.Reporter]: the parent sees when the process ends.
+// Close implements [sdk.Reporter]. It has no effect, because the parent detects the end of the
+// process.
 func (tell) Close(context.Context) error { return nil }
 
-// childMain runs a subscriber until standard input ends, and then the process, if
-// it was started as one.
+// childMain runs a subscriber until standard input is closed, and then exits, if the process was
+// started as one.
 func childMain() {
 	raw := os.Getenv(envNode)
 	if raw == "" {
@@ -88,7 +90,7 @@ func runChild(raw string) error {
 	say := tell(func(a answer) {
 		mu.Lock()
 		defer mu.Unlock()
-		_ = out.Encode(a) // one write: it is whole, or not there
+		_ = out.Encode(a) // a single write, so that a crash cannot truncate it
 	})
 	s, err := startSubscriber(cfg.Color, cfg.Names, source, say, func(h handling) { say(answer{Handled: &h}) })
 	if err != nil {
@@ -107,7 +109,7 @@ func runChild(raw string) error {
 			continue
 		}
 		go func() {
-			ctx, cancel := context.WithTimeout(context.Background(), patience)
+			ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 			defer cancel()
 			a := answer{ID: c.ID}
 			if err := s.ready(ctx, c.Position); err != nil {
@@ -118,11 +120,11 @@ func runChild(raw string) error {
 	}
 }
 
-// child is a subscriber in a process of its own.
+// child is a subscriber in a separate process.
 type child struct {
 	cmd  *exec.Cmd
 	in   io.WriteCloser
-	gone chan struct{} // closed when all that it said is heard and the process has ended
+	gone chan struct{} // closed when the process has ended and all its answers have been read
 
 	mu   sync.Mutex
 	last int
@@ -131,7 +133,7 @@ type child struct {
 
 var _ node = (*child)(nil)
 
-// startChild starts a process that reports to the memory.
+// startChild starts a process. Its reports go to reports.
 func startChild(cfg childConfig, reports *store.Memory, handled func(handling)) (*child, error) {
 	raw, err := json.Marshal(cfg)
 	if err != nil {
@@ -158,7 +160,7 @@ func startChild(cfg childConfig, reports *store.Memory, handled func(handling)) 
 	return c, nil
 }
 
-// hear takes what the child says until it ends.
+// hear processes the answers of the child until it ends.
 func (c *child) hear(out io.Reader, reports *store.Memory, handled func(handling)) {
 	defer close(c.gone)
 	boot := ""
@@ -184,7 +186,7 @@ func (c *child) hear(out io.Reader, reports *store.Memory, handled func(handling
 	}
 }
 
-// put hands a document over; a child that is gone needs none.
+// put sends a document. Errors are ignored, because a child that has ended needs no documents.
 func (c *child) put(dataID, content string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -214,7 +216,7 @@ func (c *child) ready(ctx context.Context, p position) error {
 	}
 }
 
-// kill ends the process at once, as a crash does.
+// kill kills the process, like a crash.
 func (c *child) kill() {
 	_ = c.cmd.Process.Signal(syscall.SIGKILL)
 	<-c.gone
@@ -222,7 +224,7 @@ func (c *child) kill() {
 
 func (c *child) stop() error {
 	_ = c.in.Close()
-	limit := time.NewTimer(patience)
+	limit := time.NewTimer(eventually.Limit)
 	defer limit.Stop()
 	select {
 	case <-c.gone:

@@ -16,36 +16,32 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// cyclesEnv is how often a member joins and leaves in cycleMembers.
-const (
-	cyclesEnv     = "BLUEGREEN_MQ_CYCLES"
-	defaultCycles = 8
-)
-
-// testCycles is members that join and leave, of both kinds.
+// testCycles tests members of both kinds that repeatedly join and leave.
 func testCycles(t *testing.T, names []string) {
 	t.Run("queue lock", func(t *testing.T) { cycleMembers(t, names, "cycles-lock", true) })
 	t.Run("push", func(t *testing.T) { cycleMembers(t, names, "cycles-push", false) })
 }
 
-// turn is one handling of a message.
+// turn records that a member has handled a message.
 type turn struct {
-	member, queue int // member 0 stays
+	member, queue int // member 0 never leaves
 	began, ended  time.Time
 }
 
-// turns is who handled what.
+// turns contains all turns by message.
 type turns struct {
 	mu      sync.Mutex
 	by      map[string][]turn
 	handled map[int]int
-	leaving map[int]time.Time // when Leave was called
+	leaving map[int]time.Time // time of the call to Leave
 }
 
 func (b *turns) handler(member func() int) rmq.Handler {
@@ -69,15 +65,15 @@ func (b *turns) count(member int) int {
 	return b.handled[member]
 }
 
-// missing returns those of the keys that nobody handled.
+// missing returns the keys that were never handled.
 func (b *turns) missing(keys []string) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.DeleteFunc(keys, func(k string) bool { return len(b.by[k]) > 0 })
 }
 
-// repeated counts messages that were handled again: since the member before began to
-// leave, and others, which are by joins.
+// repeated counts the messages that were handled more than once. leaves counts the cases after the
+// previous member started to leave; joins counts all others.
 func (b *turns) repeated() (leaves, joins int) {
 	for _, all := range b.by {
 		slices.SortFunc(all, func(x, y turn) int { return x.began.Compare(y.began) })
@@ -92,8 +88,8 @@ func (b *turns) repeated() (leaves, joins int) {
 	return leaves, joins
 }
 
-// takeOvers returns how long it took from the last message of each queue that a
-// member handled before it left to the next one, of another.
+// takeOvers returns, for each change of a queue's owner after a leave, the time from the last
+// message of the old member to the first one of the new member.
 func (b *turns) takeOvers() (took []time.Duration) {
 	queues := map[int][]turn{}
 	for _, all := range b.by {
@@ -112,12 +108,9 @@ func (b *turns) takeOvers() (took []time.Duration) {
 	return took
 }
 
-// cycleMembers is a member that joins and leaves, again and again.
+// cycleMembers tests one member that repeatedly joins and leaves.
 func cycleMembers(t *testing.T, names []string, name string, queueLock bool) {
-	cycles := defaultCycles
-	if n, err := strconv.Atoi(os.Getenv(cyclesEnv)); err == nil {
-		cycles = n
-	}
+	cycles := soak.Pick(4, 50)
 	admin := newAdmin(t, names)
 	do(t, admin.EnsureTopic(t.Context(), name, queues))
 	do(t, admin.EnsureGroup(t.Context(), name))
@@ -146,7 +139,7 @@ func cycleMembers(t *testing.T, names []string, name string, queueLock bool) {
 	defer stop()
 	joins, leaves, leaks := cycle(t, d, name, book, &number, cycles)
 	stop()
-	until(t, "all are handled", func() bool { return len(book.missing(sent.list())) == 0 })
+	eventually.True(t, "all are handled", func() bool { return len(book.missing(sent.list())) == 0 })
 	stored := sent.list()
 	byLeave, byJoin := book.repeated()
 	total := 0
@@ -160,7 +153,7 @@ func cycleMembers(t *testing.T, names []string, name string, queueLock bool) {
 	}
 }
 
-// cycle lets a member join and leave, again and again.
+// cycle repeatedly adds and removes a member.
 func cycle(t *testing.T, d *rmq.Driver, group string, book *turns, number *atomic.Int64, cycles int) (joins, leaves []time.Duration, leaks string) {
 	t.Helper()
 	begin, all := runtime.NumGoroutine(), []string{}
@@ -169,9 +162,9 @@ func cycle(t *testing.T, d *rmq.Driver, group string, book *turns, number *atomi
 		joining := time.Now()
 		m, err := d.Join(t.Context(), group, ownAll)
 		do(t, err)
-		until(t, "the newcomer has messages", func() bool { return book.count(i) > 0 })
+		eventually.True(t, "the newcomer has messages", func() bool { return book.count(i) > 0 })
 		joins = append(joins, time.Since(joining))
-		until(t, "the newcomer has some more", func() bool { return book.count(i) >= 20 })
+		eventually.True(t, "the newcomer has some more", func() bool { return book.count(i) >= 20 })
 		leaving := time.Now()
 		book.mu.Lock()
 		book.leaving[i] = leaving
@@ -189,7 +182,7 @@ func cycle(t *testing.T, d *rmq.Driver, group string, book *turns, number *atomi
 
 func ownAll(context.Context, string, mq.Stamp) (bool, error) { return true, nil }
 
-// offered are the messages that the broker took.
+// offered contains the messages that the broker has accepted.
 type offered struct {
 	mu  sync.Mutex
 	all []string
@@ -201,7 +194,7 @@ func (o *offered) list() []string {
 	return slices.Clone(o.all)
 }
 
-// offer sends about 400 messages a second until stop is called.
+// offer sends about 400 messages per second until stop is called.
 func offer(t *testing.T, names []string, topic string) (sent *offered, stop func()) {
 	t.Helper()
 	p := startProducer(t, names, topic)
@@ -213,7 +206,7 @@ func offer(t *testing.T, names []string, topic string) (sent *offered, stop func
 		defer tick.Stop()
 		for n := 0; ctx.Err() == nil; n++ {
 			key := strconv.Itoa(n)
-			if _, err := p.SendSync(context.Background(), primitive.NewMessage(topic, []byte(key))); err == nil { // else it was busy
+			if _, err := p.SendSync(context.Background(), primitive.NewMessage(topic, []byte(key))); err == nil { // otherwise the broker was busy
 				sent.mu.Lock()
 				sent.all = append(sent.all, key)
 				sent.mu.Unlock()
@@ -229,21 +222,6 @@ func offer(t *testing.T, names []string, topic string) (sent *offered, stop func
 	}
 }
 
-func until(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	limit := time.NewTimer(patience)
-	defer limit.Stop()
-	for !holds() {
-		select {
-		case <-tick.C:
-		case <-limit.C:
-			t.Fatalf("not within %v: %s", patience, what)
-		}
-	}
-}
-
 func spread(all []time.Duration) string {
 	if len(all) == 0 {
 		return "none"
@@ -253,7 +231,7 @@ func spread(all []time.Duration) string {
 	return fmt.Sprintf("p50 %v, p90 %v, max %v (%d)", at(50), at(90), at(100), len(all))
 }
 
-// sockets returns how many the process has open; 0 where that cannot be seen.
+// sockets returns the number of open sockets of the process, or 0 if the system does not show them.
 func sockets() (n int) {
 	files, _ := os.ReadDir("/proc/self/fd")
 	for _, f := range files {

@@ -17,22 +17,18 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/producer"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// later is a subscription whose messages come with a delay.
+// later is a subscription with delayed messages.
 var later = mq.Subscription{Group: "later", Topic: "later"}
 
-// longLevel is the delay level of the server that takes some seconds.
-const (
-	longLevel = 5
-	longDelay = 8 * time.Second
-)
-
-// arrivals are the groups that have handled messages, by their keys.
+// arrivals records the groups that have handled each message, by key.
 type arrivals struct {
 	mu     sync.Mutex
 	groups map[string][]string
@@ -48,7 +44,7 @@ func (a *arrivals) handle(ctx context.Context, msgs ...*primitive.MessageExt) (c
 		if key == "retry" && m.ReconsumeTimes == 0 {
 			a.failed++
 			if how, ok := primitive.GetConcurrentlyCtx(ctx); ok {
-				how.DelayLevelWhenNextConsume = longLevel
+				how.DelayLevelWhenNextConsume = rocketmq.CommonDelayLevel
 			}
 			return consumer.ConsumeRetryLater, nil
 		}
@@ -57,13 +53,14 @@ func (a *arrivals) handle(ctx context.Context, msgs ...*primitive.MessageExt) (c
 	return consumer.ConsumeSuccess, nil
 }
 
-// testDelayed takes the way back while messages of a coloured group are delayed in
-// all ways that there are: it waits for them, and each is handled by its owner.
+// testDelayed migrates back to the base group while messages of a coloured group are delayed, in
+// each way that RocketMQ supports. The migration must wait for them, and the owner of each message
+// must handle it.
 func testDelayed(t *testing.T, names []string) {
 	got := &arrivals{groups: map[string][]string{}}
 	admin, rules := newAdmin(t, names), startLater(t, names, got)
 	held := map[string]bool{}
-	desk := handover.New(store.New(rules), admin, handover.WithTimeout(patience), handover.WithPoll(200*time.Millisecond), handover.WithSettle(time.Second),
+	desk := handover.New(store.New(rules), admin, handover.WithTimeout(eventually.Limit), handover.WithPoll(200*time.Millisecond), handover.WithSettle(time.Second),
 		handover.WithObserver(func(e handover.Event) {
 			if w, ok := e.(handover.Waiting); ok {
 				for _, h := range w.Holds {
@@ -84,7 +81,7 @@ func testDelayed(t *testing.T, names []string) {
 		_, err := desk.Retire(t.Context(), all)
 		retired <- err
 	}()
-	until(t, "all are handled but that of the transaction", func() bool { return got.count() == 4 })
+	eventually.True(t, "all are handled but that of the transaction", func() bool { return got.count() == 4 })
 	select {
 	case err := <-retired:
 		t.Fatalf("the way back did not wait for the transaction: %v", err)
@@ -101,7 +98,7 @@ func testDelayed(t *testing.T, names []string) {
 	got.check(t)
 }
 
-// startLater starts a blue and a green process, and returns where they report.
+// startLater starts a blue and a green process. It returns the store of their reports.
 func startLater(t *testing.T, names []string, got *arrivals) *store.Memory {
 	t.Helper()
 	admin, rules := newAdmin(t, names), store.NewMemory()
@@ -112,7 +109,7 @@ func startLater(t *testing.T, names []string, got *arrivals) *store.Memory {
 	for _, c := range sdk.Colors {
 		startProcess(t, names, rules, sdk.Identity{Service: service, Color: c}, got.handle, later)
 	}
-	until(t, "both processes have reported", func() bool {
+	eventually.True(t, "both processes have reported", func() bool {
 		all, err := rules.Agents(t.Context())
 		return err == nil && len(all) == 2 && len(all[0].Messages.Consumers)+len(all[1].Messages.Consumers) == 2
 	})
@@ -141,7 +138,7 @@ func (a *arrivals) check(t *testing.T) {
 	}
 }
 
-// transaction is one that ends when commit is closed.
+// transaction is committed when commit is closed.
 type transaction struct{ commit <-chan struct{} }
 
 func (tr transaction) ExecuteLocalTransaction(*primitive.Message) primitive.LocalTransactionState {
@@ -153,8 +150,8 @@ func (transaction) CheckLocalTransaction(*primitive.MessageExt) primitive.LocalT
 	return primitive.UnknowState
 }
 
-// sendLater sends a message of each kind, one of base among them. That of the
-// transaction ends later.
+// sendLater sends one message of each kind, including one of the base group. The transaction ends
+// later.
 func sendLater(t *testing.T, names []string, rules *store.Memory, commit <-chan struct{}) (ended <-chan error) {
 	t.Helper()
 	doc, err := rules.Load(t.Context(), mq.DataID)
@@ -171,9 +168,9 @@ func sendLater(t *testing.T, names []string, rules *store.Memory, commit <-chan 
 	p := startProducer(t, names, "later")
 	for _, m := range []struct{ key, text, property, value string }{
 		{"retry", blue, "", ""},
-		{"level", blue, primitive.PropertyDelayTimeLevel, strconv.Itoa(longLevel)},
-		{"timer", blue, "TIMER_DELAY_SEC", strconv.Itoa(int(longDelay / time.Second))},
-		{"base", base, primitive.PropertyDelayTimeLevel, strconv.Itoa(longLevel)},
+		{"level", blue, primitive.PropertyDelayTimeLevel, strconv.Itoa(rocketmq.CommonDelayLevel)},
+		{"timer", blue, "TIMER_DELAY_SEC", strconv.Itoa(int(rocketmq.CommonDelay / time.Second))},
+		{"base", base, primitive.PropertyDelayTimeLevel, strconv.Itoa(rocketmq.CommonDelayLevel)},
 	} {
 		msg := message(m.key, m.text)
 		if m.property != "" {
@@ -194,12 +191,12 @@ func sendLater(t *testing.T, names []string, rules *store.Memory, commit <-chan 
 	return done
 }
 
-// awaitDelayed waits until the broker has been seen to hold back each message.
+// awaitDelayed waits until the broker has reported each of the messages as delayed.
 func awaitDelayed(t *testing.T, b handover.Broker) {
 	t.Helper()
 	want := map[string]int64{"later blue": 2, "later base": 1, "later unknown": 1, "%RETRY%later__blue": 1}
 	most := map[string]int64{}
-	until(t, fmt.Sprintf("the broker holds back %v", want), func() bool {
+	eventually.True(t, fmt.Sprintf("the broker holds back %v", want), func() bool {
 		now := map[string]int64{}
 		do(t, b.Delayed(t.Context(), func(topic string, s *mq.Stamp, n int64) {
 			switch {

@@ -11,17 +11,18 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// all are the subscriptions that are handed over.
+// all selects all subscriptions of the channel.
 var all = handover.Target{Channel: release}
 
-// observe notes what the present step waits for.
-func (w *world) observe(e handover.Event) {
+// observe stores the blockers of the current step.
+func (w *testSubscriber) observe(e handover.Event) {
 	if _, ok := e.(handover.Published); ok {
 		w.note(joined)
 	}
@@ -31,11 +32,11 @@ func (w *world) observe(e handover.Event) {
 	w.waits = wait.Holds
 }
 
-// step is one of the methods of [handover.Handover].
+// step is a method of [handover.Handover].
 type step func(context.Context, handover.Target) ([]handover.Status, error)
 
-// take takes a step of a handover, and notes how long it took.
-func (w *world) take(name string, do step, want handover.State) error {
+// take performs a step of the consumer group migration and stores its duration.
+func (w *testSubscriber) take(name string, do step, want handover.State) error {
 	begin := time.Now()
 	got, err := do(w.t.Context(), all)
 	if err != nil {
@@ -52,11 +53,11 @@ func (w *world) take(name string, do step, want handover.State) error {
 	return nil
 }
 
-func (w *world) prepare() error { return w.take("prepare", w.desk.Prepare, handover.Prepared) }
-func (w *world) commit() error  { return w.take("commit", w.desk.Commit, handover.Colored) }
+func (w *testSubscriber) prepare() error { return w.take("prepare", w.desk.Prepare, handover.Prepared) }
+func (w *testSubscriber) commit() error  { return w.take("commit", w.desk.Commit, handover.Colored) }
 
-// handOver gives messages to the groups by their colour.
-func (w *world) handOver() {
+// handOver migrates the subscription to one group for each colour.
+func (w *testSubscriber) handOver() {
 	w.t.Helper()
 	do(w.t, w.prepare())
 	do(w.t, w.commit())
@@ -64,8 +65,8 @@ func (w *world) handOver() {
 	w.flow()
 }
 
-// retire takes the way back to one group; meanwhile is called at the same time.
-func (w *world) retire(meanwhile func()) {
+// retire migrates the subscription back to the base group. It calls meanwhile at the same time.
+func (w *testSubscriber) retire(meanwhile func()) {
 	w.t.Helper()
 	done := make(chan error, 1)
 	go func() { done <- w.take("retire", w.desk.Retire, handover.Single) }()
@@ -76,13 +77,14 @@ func (w *world) retire(meanwhile func()) {
 	w.flow()
 }
 
-// late hands over while a blue node does not hear of it: it holds messages whose
-// epoch it does not know. Blue is drained meanwhile, and they are the other nodes' then.
-func (w *world) late() {
+// late performs a migration of which one blue node learns late. The node holds messages with an
+// epoch that it does not know. Then blue is drained, and the other nodes must handle these
+// messages.
+func (w *testSubscriber) late() {
 	w.t.Helper()
 	do(w.t, w.prepare())
 	do(w.t, w.gate.shut(w.t.Context()))
-	// Who waits longer than that takes the epoch for one that was never published.
+	// After a longer wait, the node would assume that the epoch was never published.
 	limit := time.AfterFunc(15*time.Second, func() { _ = w.gate.open(context.Background()) })
 	defer limit.Stop()
 	done := make(chan error, 1)
@@ -102,18 +104,18 @@ func (w *world) late() {
 	w.reopen()
 }
 
-// oldBinary is a process that consumes for the base group without the SDK.
+// oldBinary is a process without the SDK that consumes in the base group.
 type oldBinary struct {
 	consumer client.PushConsumer
 	handled  atomic.Int64
 	taken    atomic.Int64 // messages of coloured groups among them
 }
 
-// oldInstance is in the name by which brokers know the process. Of several members the
-// first by name get a queue, when there are not enough.
+// oldInstance is part of the name of the process at the broker. If there are more members than
+// queues, the members with the first names get a queue.
 const oldInstance = "1-old-binary"
 
-func (w *world) startOld() *oldBinary {
+func (w *testSubscriber) startOld() *oldBinary {
 	w.t.Helper()
 	c, err := client.NewPushConsumer(consumer.WithNsResolver(primitive.NewPassthroughResolver([]string{w.broker.names})),
 		consumer.WithGroupName(orders.Group), consumer.WithInstance(oldInstance), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
@@ -136,21 +138,21 @@ func (w *world) startOld() *oldBinary {
 	return old
 }
 
-// isIn reports whether one of the holds is of the old binary.
+// isIn reports whether any of the blockers names the old binary.
 func (o *oldBinary) isIn(holds []handover.Hold) bool {
 	return slices.ContainsFunc(holds, func(h handover.Hold) bool {
 		return h.Group == orders.Group && strings.Contains(h.Detail, oldInstance) && strings.Contains(h.Detail, "without the SDK")
 	})
 }
 
-// refused has an old binary hold a handover until it ends.
-func (w *world) refused() {
+// refused checks that an old binary blocks a migration until the binary ends.
+func (w *testSubscriber) refused() {
 	w.t.Helper()
 	old := w.startOld()
-	until(w.t, "the old binary has messages", func() bool { return old.handled.Load() > 0 })
+	eventually.True(w.t, "the old binary has messages", func() bool { return old.handled.Load() > 0 })
 	done := make(chan error, 1)
 	go func() { done <- w.prepare() }()
-	until(w.t, "the handover waits for the old binary", func() bool {
+	eventually.True(w.t, "the handover waits for the old binary", func() bool {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		return old.isIn(w.waits)
@@ -166,12 +168,12 @@ func (w *world) refused() {
 	}
 }
 
-// intruded has an old binary join after a handover: it handles what is not its own,
-// and is seen.
-func (w *world) intruded() {
+// intruded checks that the status shows an old binary that joins after a migration. The binary
+// handles messages that belong to other groups.
+func (w *testSubscriber) intruded() {
 	w.t.Helper()
 	old := w.startOld()
-	until(w.t, "the old binary handles messages of coloured groups", func() bool { return old.taken.Load() > 0 })
+	eventually.True(w.t, "the old binary handles messages of coloured groups", func() bool { return old.taken.Load() > 0 })
 	all, err := w.desk.Status(w.t.Context(), all)
 	do(w.t, err)
 	if len(all) != 1 || !old.isIn(all[0].Holds) {

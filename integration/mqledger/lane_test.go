@@ -9,34 +9,35 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// testLane opens and ends a lane twice, with a message each time that is tried again:
-// each message is handled once, by the lane's process, and nothing is left on the broker.
+// testLane opens and closes a lane twice, each time with a message that is retried. The process of
+// the lane must handle each message exactly once, and nothing may remain on the broker.
 func testLane(t *testing.T, names []string) {
 	sub := mq.Subscription{Group: "feature", Topic: "feature"}
 	admin, rules := newAdmin(t, names), store.NewMemory()
-	estate := store.New(rules, store.WithTimeout(patience))
+	estate := store.New(rules, store.WithTimeout(eventually.Limit))
 	do(t, admin.EnsureTopic(t.Context(), sub.Topic, queues))
 	do(t, admin.EnsureGroup(t.Context(), sub.Group))
 	everybody, lane := &arrivals{groups: map[string][]string{}}, &arrivals{groups: map[string][]string{}}
 	startProcess(t, names, rules, sdk.Identity{Service: service, Color: sdk.Blue}, everybody.handle, sub)
 	startProcess(t, names, rules, sdk.Identity{Service: service, Lane: "f-1"}, lane.handle, sub)
-	until(t, "both processes have reported", func() bool {
+	eventually.True(t, "both processes have reported", func() bool {
 		all, err := rules.Agents(t.Context())
 		return err == nil && len(all) == 2 && len(all[0].Messages.Consumers)+len(all[1].Messages.Consumers) == 2
 	})
-	desk := handover.New(estate, admin, handover.WithTimeout(patience), handover.WithPoll(200*time.Millisecond), handover.WithSettle(time.Second))
+	desk := handover.New(estate, admin, handover.WithTimeout(eventually.Limit), handover.WithPoll(200*time.Millisecond), handover.WithSettle(time.Second))
 	p := startProducer(t, names, "lane")
 	for round := range 2 {
 		_, err := estate.SetLane(t.Context(), "f-1", sdk.Lane{Services: []string{service}})
 		do(t, err)
 		do(t, desk.Lanes(t.Context()))
-		until(t, "the lane's process alone runs its group", func() bool {
+		eventually.True(t, "the lane's process alone runs its group", func() bool {
 			g, err := admin.LookLane(t.Context(), "f-1", sub)
 			return err == nil && len(g.Members) == 1 && g.Members[0].Lane == "f-1"
 		})

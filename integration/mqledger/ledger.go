@@ -1,8 +1,6 @@
-// Package mqledger counts, message by message, what became of the messages that
-// producers sent to the consumer groups of a subscription: whether each was
-// handled, by which group, and how often. [Run] makes the load and runs the
-// members, with any [mq.Driver]; what happens meanwhile to the broker or to the
-// processes is the caller's.
+// Package mqledger records the messages of a subscription one by one: whether each was handled, by
+// which group, and how often. [Run] sends messages and runs the members, with any [mq.Driver]. The
+// caller can disturb the broker or the processes at the same time.
 package mqledger
 
 import (
@@ -15,23 +13,22 @@ import (
 	"time"
 )
 
-// maxExamples is how many keys of each kind are kept to be looked at.
+// maxExamples is the maximum number of keys that are stored for each kind of problem.
 const maxExamples = 5
 
-// Ledger is the book of all messages, by their keys. The zero Ledger is ready. Its
-// methods may be called concurrently, and in any order: a message may be handled
-// before its send returns.
+// Ledger records all messages by key. The zero value is ready to use. Its methods may be called
+// concurrently and in any order, because a message may be handled before its send returns.
 type Ledger struct {
 	mu      sync.Mutex
 	entries map[string]*entry
-	open    int   // sent and not handled yet
-	handled int64 // times that anything was handled
+	open    int   // number of messages that were sent but not handled yet
+	handled int64 // number of handler calls
 }
 
 type entry struct {
 	sent, doubtful bool
 	owner          string
-	groups         map[string]int // how often each has handled it
+	groups         map[string]int // number of times that each group has handled it
 }
 
 func (l *Ledger) entry(key string) *entry {
@@ -46,8 +43,8 @@ func (l *Ledger) entry(key string) *entry {
 	return e
 }
 
-// Sent says that the broker has taken a message, and which group owns it; "" if
-// that is not known.
+// Sent records that the broker has accepted a message. owner is the group that owns it, or "" if
+// this is unknown.
 func (l *Ledger) Sent(key, owner string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -58,15 +55,15 @@ func (l *Ledger) Sent(key, owner string) {
 	e.sent, e.owner = true, owner
 }
 
-// Doubtful says that a send failed. The broker may have taken the message all the
-// same, so it is neither lost nor unknown.
+// Doubtful records that a send has failed. The broker may have accepted the message in spite of
+// this, so it counts neither as lost nor as unknown.
 func (l *Ledger) Doubtful(key string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entry(key).doubtful = true
 }
 
-// Handled says that a group has handled a message.
+// Handled records that a group has handled a message.
 func (l *Ledger) Handled(key, group string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -81,9 +78,9 @@ func (l *Ledger) Handled(key, group string) {
 	l.handled++
 }
 
-// Await waits until everything that was sent has been handled; it returns nil, too,
-// when nothing was handled for as long as quiet: what is missing then is lost. The
-// error is why ctx ended before.
+// Await waits until all sent messages have been handled. It also returns nil if no message was
+// handled for the duration of quiet; the missing messages then count as lost. It returns an error
+// if ctx ends first.
 func (l *Ledger) Await(ctx context.Context, quiet time.Duration) error {
 	tick := time.NewTicker(askEvery)
 	defer tick.Stop()
@@ -106,32 +103,32 @@ func (l *Ledger) Await(ctx context.Context, quiet time.Duration) error {
 	}
 }
 
-// progress returns how many messages have been sent and not been handled, and how
-// often anything was handled.
+// progress returns the number of sent messages that were not handled yet, and the number of handler
+// calls.
 func (l *Ledger) progress() (open int, handled int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.open, l.handled
 }
 
-// Counts say what became of all messages.
+// Counts contains the results for all messages.
 type Counts struct {
-	Sent       int // the broker has taken them
-	Doubtful   int // the send failed; they may have come or not
-	Handled    int // by anybody, sent or doubtful
-	Lost       int // sent, and handled by nobody
+	Sent       int // accepted by the broker
+	Doubtful   int // the send failed, so the message may exist or not
+	Handled    int // handled by any group, whether sent or doubtful
+	Lost       int // sent but never handled
 	TwoGroups  int // handled by more than one group
-	WrongGroup int // handled by a group that does not own them, and by no other
-	Unknown    int // handled, and never sent
-	Duplicates int // times that a message was handled once more by the same group
+	WrongGroup int // handled only by a group that does not own it
+	Unknown    int // handled but never sent
+	Duplicates int // repeated calls for a message in the same group
 
-	// ByGroup is how many messages each group has handled.
+	// ByGroup is the number of messages that each group has handled.
 	ByGroup map[string]int
-	// Examples are a few keys of what must not be.
+	// Examples contains some keys for each kind of problem.
 	Examples []string
 }
 
-// Count counts. Messages that are on their way count as lost.
+// Count returns the current results. Messages that are still in transit count as lost.
 func (l *Ledger) Count() Counts {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -171,15 +168,15 @@ func (c *Counts) add(key string, e *entry) {
 	c.Handled++
 }
 
-// note counts what must not be.
+// note counts a problem and stores its key if there are not too many.
 func (c *Counts) note(n *int, what, key string) {
 	if *n++; *n <= maxExamples {
 		c.Examples = append(c.Examples, what+" "+key)
 	}
 }
 
-// Err returns an error unless every message that was sent was handled by its owner
-// and by no other group. Duplicates are not an error: brokers deliver at least once.
+// Err returns an error unless each sent message was handled by its owner and by no other group.
+// Duplicates are allowed, because brokers deliver at least once.
 func (c Counts) Err() error {
 	if c.Lost+c.TwoGroups+c.WrongGroup+c.Unknown == 0 {
 		return nil
@@ -187,7 +184,7 @@ func (c Counts) Err() error {
 	return fmt.Errorf("mqledger: %s: %s", c, strings.Join(c.Examples, ", "))
 }
 
-// String is one line of all counts.
+// String returns all counts as one line.
 func (c Counts) String() string {
 	return fmt.Sprintf("%d sent, %d doubtful, %d handled, %d lost, %d by two groups, %d by the wrong group, %d unknown, %d duplicates",
 		c.Sent, c.Doubtful, c.Handled, c.Lost, c.TwoGroups, c.WrongGroup, c.Unknown, c.Duplicates)

@@ -4,7 +4,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	client "github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
@@ -13,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -21,31 +21,37 @@ import (
 func TestMain(m *testing.M) {
 	conformance.SilenceClients()
 	childMain()
-	os.Exit(loopback.Main(m, rocketmq.Prepare))
+	os.Exit(loopback.Shared(m, rocketmq.Prepare))
 }
 
-// longEnv is how many messages the releases last, instead of some thousand; 1 means
-// 100,000.
-const longEnv = "BLUEGREEN_LEDGER_LONG"
-
-// queueLockEnv, when it is 1, gives all members the locks of queues.
+// queueLockEnv, if set to 1, makes all members use queue locks.
 const queueLockEnv = "BLUEGREEN_LEDGER_QUEUELOCK"
 
 func withQueueLock() bool { return os.Getenv(queueLockEnv) == "1" }
 
-// patience is for what takes some seconds, on a machine that is busy.
-const patience = 3 * time.Minute
-
-// queues is how many a topic has at first.
+// queues is the initial number of queues of a topic.
 const queues = 4
 
-// TestOnTheRealBroker is the product's own consumers on a real RocketMQ.
+// TestOnTheRealBroker tests the consumers of the module with a real RocketMQ.
 func TestOnTheRealBroker(t *testing.T) {
-	levels := []time.Duration{time.Second, time.Second, time.Second, time.Second, longDelay} // the first retry has the third level
-	s := rocketmq.RunT(t, rocketmq.Options{DelayLevels: levels, NoAutoGroups: true, NoAutoTopics: true, Properties: map[string]string{
-		"transactionCheckInterval": "1000", // milliseconds
-	}})
-	runAll(t, broker{
+	for name, test := range map[string]func(*testing.T, []string){
+		"cycles": testCycles, "memberships": testMemberships, "rules": testRules, "delayed": testDelayed, "many": testMany, "lane": testLane,
+		"retries": testRetries,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, []string{rocketmq.Shared(t).NameServer().Addr()})
+		})
+	}
+}
+
+// TestReleases uses a separate broker, because it restarts it.
+func TestReleases(t *testing.T) {
+	t.Parallel()
+	opts := rocketmq.Common()
+	opts.Proxy = false
+	s := rocketmq.RunT(t, opts)
+	testReleases(t, broker{
 		names: s.NameServer().Addr(),
 		grow:  func(topic string, queues int) error { return s.CreateTopic(t.Context(), topic, queues) },
 		restart: func(clean bool) error {
@@ -57,22 +63,7 @@ func TestOnTheRealBroker(t *testing.T) {
 	})
 }
 
-func runAll(t *testing.T, b broker) {
-	names := []string{b.names}
-	t.Run("quiet", func(t *testing.T) { // the broker stays up
-		for name, test := range map[string]func(*testing.T, []string){
-			"cycles": testCycles, "memberships": testMemberships, "rules": testRules, "delayed": testDelayed, "many": testMany, "lane": testLane,
-		} {
-			t.Run(name, func(t *testing.T) {
-				t.Parallel()
-				test(t, names)
-			})
-		}
-	})
-	t.Run("releases", func(t *testing.T) { testReleases(t, b) })
-}
-
-// open returns a history with the subscription open since its only epoch.
+// open returns a history with a single epoch, in which the subscription is migrated.
 func open(t *testing.T, sub mq.Subscription) *mq.History {
 	t.Helper()
 	start, err := mq.ParseHistory("")
@@ -82,12 +73,12 @@ func open(t *testing.T, sub mq.Subscription) *mq.History {
 	return h
 }
 
-// owner is the group that owns a message.
+// owner returns the group that owns a message.
 func owner(h *mq.History, sub mq.Subscription, s mq.Stamp) string {
 	return mq.GroupOf(sub.Group, mq.Owner(h, sub, s).Color)
 }
 
-// colors name the groups of a subscription; neutral is base.
+// colors identifies the groups of a subscription; neutral is the base group.
 var colors = []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green}
 
 func groupsOf(sub mq.Subscription) (all []string) {
@@ -115,11 +106,11 @@ func startProducer(t *testing.T, names []string, name string) client.Producer {
 	return p
 }
 
-// send sends a message as soon as the broker is not too busy, which it says where a
-// request waited for more than 200 ms.
+// send sends a message. It retries while the broker is too busy, which the broker reports if a
+// request has waited for more than 200 ms.
 func send(t *testing.T, p client.Producer, m *primitive.Message) {
 	t.Helper()
-	until(t, "the broker is not too busy", func() bool {
+	eventually.True(t, "the broker is not too busy", func() bool {
 		_, err := p.SendSync(t.Context(), m)
 		if err != nil && strings.Contains(err.Error(), "CODE: 2,") {
 			return false

@@ -11,6 +11,8 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -18,10 +20,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// testMany hands over all subscriptions of several services, each of which has a
-// blue and a green process that report as late as real ones.
+// testMany migrates all subscriptions of several services. Each service has a blue and a green
+// process with the usual delays of reports.
 func testMany(t *testing.T, names []string) {
-	const services, each = 5, 10
+	services, each := soak.Pick(3, 5), soak.Pick(4, 10)
 	admin := newAdmin(t, names)
 	rules := store.NewMemory()
 	control := store.New(rules)
@@ -43,7 +45,7 @@ func testMany(t *testing.T, names []string) {
 			startProcess(t, names, rules, sdk.Identity{Service: name, Color: c}, succeed, subs...)
 		}
 	}
-	until(t, "all processes have reported all their consumers", func() bool {
+	eventually.True(t, "all processes have reported all their consumers", func() bool {
 		reports, err := control.Agents(t.Context())
 		n := 0
 		for _, r := range reports {
@@ -51,7 +53,7 @@ func testMany(t *testing.T, names []string) {
 		}
 		return err == nil && n == 2*services*each
 	})
-	desk := handover.New(control, admin, handover.WithTimeout(patience))
+	desk := handover.New(control, admin, handover.WithTimeout(eventually.Limit))
 	begin := time.Now()
 	_, err = desk.Prepare(t.Context(), all)
 	do(t, err)
@@ -69,7 +71,7 @@ func testMany(t *testing.T, names []string) {
 	}
 }
 
-// startProcess starts a process with some subscribers.
+// startProcess starts a process with several subscribers.
 func startProcess(t *testing.T, names []string, rules *store.Memory, id sdk.Identity, handle rmq.Handler, subs ...mq.Subscription) {
 	t.Helper()
 	c, err := sdk.NewClient(id, rules, sdk.WithLastGoodFile(""), sdk.WithReporter(rules.Reporter()), sdk.WithLogger(slog.New(slog.DiscardHandler)))

@@ -16,11 +16,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// members is a subscription of members that leave and join all the time.
+// members is a subscription with members that leave and join all the time.
 var members = mq.Subscription{Group: "members", Topic: "members"}
 
-// Of the two members that each group has, one after the other leaves and joins
-// again, under load: every message is handled, by the group that owns it.
+// testMemberships covers groups with two members each, which leave and join in turn under load. The
+// group that owns a message must handle it.
 func testMemberships(t *testing.T, names []string) {
 	groups := groupsOf(members)
 	admin := newAdmin(t, names)
@@ -83,7 +83,7 @@ func testMemberships(t *testing.T, names []string) {
 	}
 }
 
-// textOf decides a message by its key.
+// textOf returns the decision of a message, which depends only on its key.
 func textOf(key string) string {
 	n := hash(key)
 	c := colors[n%3]

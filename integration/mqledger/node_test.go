@@ -17,30 +17,30 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// What the subscriber is called.
+// Names of the subscriber.
 const (
 	service = "shop"
 	release = "release" // its channel
 )
 
-// handling is a message that a handler is done with.
+// handling records that a handler has finished a message.
 type handling struct {
 	Key, Group string
-	Color      sdk.Color // of the process
+	Color      sdk.Color // colour of the process
 	Began      time.Time
 }
 
-// position is what the documents have come to.
+// position is a version of the documents.
 type position struct{ Revision, Epoch int64 }
 
-// node is a process of the subscriber, in this process or as a child.
+// node is a process of the subscriber, either in this process or as a child.
 type node interface {
 	// ready waits until the process follows the documents of a position.
 	ready(ctx context.Context, p position) error
 	stop() error
 }
 
-// subscriber is a process with the product's own consumers.
+// subscriber is a process with the consumers of the module.
 type subscriber struct {
 	client  *sdk.Client
 	history *mq.Follower
@@ -74,10 +74,11 @@ func startSubscriber(color sdk.Color, names string, source sdk.Source, reports s
 	return &subscriber{client, history, runner}, nil
 }
 
-// soon is a short delay of reports.
+// soon returns a short delay for reports.
 func soon(limit time.Duration) time.Duration { return limit / 100 }
 
-// handler takes some milliseconds for each message, and fails at some the first time.
+// handler returns a handler that needs some milliseconds for each message. For some messages the
+// first attempt fails.
 func handler(color sdk.Color, handled func(handling)) rmq.Handler {
 	return func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		of, _ := primitive.GetConsumerCtx(ctx)

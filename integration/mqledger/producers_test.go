@@ -20,31 +20,31 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// load is messages of all kinds of producers.
+// load contains producers of all kinds.
 type load struct {
 	names   string
 	ledger  *mqledger.Ledger
 	client  *sdk.Client
 	history *mq.Follower
 	rmq     *rmq.Messages
-	pause   time.Duration // of each producer between two messages
+	pause   time.Duration // pause of each producer between two messages
 
-	sent, late atomic.Int64    // messages, and those in queues that were added
-	evenly     [3]atomic.Int64 // by the colour of the owner, of those that were decided while both had the same share
-	where      sync.Map        // where each message is, by its key
+	sent, late atomic.Int64    // number of messages, and of those in queues that were added later
+	evenly     [3]atomic.Int64 // messages that were decided while both colours had the same share, by the colour of their owner
+	where      sync.Map        // queue of each message, by key
 	ctx        context.Context
 	stop       context.CancelFunc
 	all        sync.WaitGroup
 }
 
-// afterError is how long a producer waits after a send that failed.
+// afterError is the pause of a producer after a failed send.
 const afterError = 200 * time.Millisecond
 
-// stamping writes on a message what a producer of its kind does, and returns the
-// context to send it in.
+// stamping sets the properties of a message as a certain kind of producer does. It returns the
+// context for the send.
 type stamping func(msg *primitive.Message, number int) context.Context
 
-// even reports whether the rules decide for both colours alike.
+// even reports whether the rules give both colours the same share.
 func even(r *sdk.Rules) bool {
 	ch := r.Channel(release)
 	return ch != nil && ch.IsActive() && ch.Share == sdk.Both(50)
@@ -64,19 +64,19 @@ func newLoad(t *testing.T, names string, rules *store.Memory, ledger *mqledger.L
 	return l
 }
 
-// end stops all producers, and waits for them.
+// end stops all producers and waits for them.
 func (l *load) end() {
 	l.stop()
 	l.all.Wait()
 }
 
-// bySDK is a producer of requests that begin with the message: the rules decide.
+// bySDK starts a producer whose messages start a request, so that the rules decide their colour.
 func (l *load) bySDK(t *testing.T, name string) {
 	l.start(t, name, true, func(*primitive.Message, int) context.Context { return l.ctx })
 }
 
-// byHand is a producer of requests that were decided for blue, for green or not at
-// all, long ago perhaps: whatever the rules say now.
+// byHand starts a producer for requests that were already decided: for blue, for green, or for no
+// colour. The current rules have no influence on them.
 func (l *load) byHand(t *testing.T, name string) {
 	texts := []string{"#11~release:b:1", "#12~release:g:1", "#13~"}
 	l.start(t, name, false, func(msg *primitive.Message, number int) context.Context {
@@ -89,7 +89,7 @@ func (l *load) byHand(t *testing.T, name string) {
 	})
 }
 
-// without is a producer that does not know the SDK.
+// without starts a producer without the SDK.
 func (l *load) without(t *testing.T, name string) {
 	l.start(t, name, false, func(*primitive.Message, int) context.Context { return l.ctx })
 }
@@ -111,10 +111,11 @@ func (l *load) start(t *testing.T, name string, decorated bool, stamp stamping) 
 	})
 }
 
-// send returns who owns the message; nil if it is not known whether it was sent.
+// send sends a message and returns its ownership, or nil if it is unknown whether the message was
+// sent.
 func (l *load) send(p client.Producer, key string, number int, stamp stamping) *mq.Ownership {
 	msg := primitive.NewMessage(orders.Topic, []byte(key))
-	ctx := context.WithoutCancel(stamp(msg, number)) // a message is sent or not, also at the end
+	ctx := context.WithoutCancel(stamp(msg, number)) // do not interrupt a send at the end of the test
 	result, err := p.SendSync(ctx, msg)
 	if err != nil {
 		l.ledger.Doubtful(key)
@@ -122,7 +123,8 @@ func (l *load) send(p client.Producer, key string, number int, stamp stamping) *
 		return nil
 	}
 	written, _ := mq.ReadStamp(msg.GetProperty(mq.KeyEpoch), msg.GetProperty(tracing.Key))
-	owner := mq.Owner(l.history.History(), orders, written) // the history has the epoch: it was taken from there
+	// The history contains the epoch, because the epoch was taken from it.
+	owner := mq.Owner(l.history.History(), orders, written)
 	l.ledger.Sent(key, mq.GroupOf(orders.Group, owner.Color))
 	l.sent.Add(1)
 	l.where.Store(key, fmt.Sprintf("sent at %s to queue %d, offset %d", time.Now().Format("15:04:05.000"), result.MessageQueue.QueueId, result.QueueOffset))

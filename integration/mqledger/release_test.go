@@ -1,18 +1,19 @@
 package mqledger_test
 
 import (
+	"fmt"
 	"math"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func (w *world) share(out sdk.Color, stage sdk.Stage) {
+func (w *testSubscriber) share(out sdk.Color, stage sdk.Stage) {
 	w.t.Helper()
 	w.publish(func(ch *sdk.Channel) {
 		ch.State = sdk.Active
@@ -21,13 +22,13 @@ func (w *world) share(out sdk.Color, stage sdk.Stage) {
 	})
 }
 
-func (w *world) both() {
+func (w *testSubscriber) both() {
 	w.t.Helper()
 	w.publish(func(ch *sdk.Channel) { ch.State, ch.Share, ch.Stage = sdk.Active, sdk.Both(50), sdk.Both(sdk.Full) })
 }
 
-// drain takes a colour out; meanwhile is called before the nodes are waited for.
-func (w *world) drain(c sdk.Color, meanwhile func()) {
+// drain drains a colour. It calls meanwhile before it waits for the nodes.
+func (w *testSubscriber) drain(c sdk.Color, meanwhile func()) {
 	w.t.Helper()
 	w.share(c, sdk.Full)
 	w.share(c, sdk.Registered)
@@ -40,25 +41,16 @@ func (w *world) drain(c sdk.Color, meanwhile func()) {
 	w.flow()
 }
 
-// flow waits until some messages more have been handled.
-func (w *world) flow() {
+// flow waits until a number of further messages have been handled.
+func (w *testSubscriber) flow() {
 	w.t.Helper()
 	const some = 50
-	limit := time.NewTimer(patience)
-	defer limit.Stop()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for before := w.count(); w.count() < before+some; {
-		select {
-		case <-tick.C:
-		case <-limit.C:
-			w.t.Fatalf("not within %v: %d messages more are handled", patience, some)
-		}
-	}
+	before := w.count()
+	eventually.True(w.t, fmt.Sprintf("%d more messages are handled", some), func() bool { return w.count() >= before+some })
 }
 
-// back lets the colour that was drained last consume again.
-func (w *world) back() {
+// back returns the colour that was drained last to stage consuming.
+func (w *testSubscriber) back() {
 	w.t.Helper()
 	last := &w.away[len(w.away)-1]
 	w.share(last.color, sdk.Registered)
@@ -67,8 +59,8 @@ func (w *world) back() {
 	w.share(last.color, sdk.Consuming)
 }
 
-// reopen takes the colour that was drained last in again.
-func (w *world) reopen() {
+// reopen returns the colour that was drained last to full service.
+func (w *testSubscriber) reopen() {
 	w.t.Helper()
 	w.back()
 	w.ready()
@@ -76,14 +68,14 @@ func (w *world) reopen() {
 	w.ready()
 }
 
-// abort takes back what was only begun, and ends the release.
-func (w *world) abort(c sdk.Color) {
+// abort aborts two changes directly after their start, and ends the release.
+func (w *testSubscriber) abort(c sdk.Color) {
 	w.t.Helper()
 	w.share(c, sdk.Registered)
 	w.both()
 	w.drain(c, nil)
 	w.back()
-	w.held.client.WaitFor(w.t.Context(), release, w.channel.Revision) // it begins to join
+	w.held.client.WaitFor(w.t.Context(), release, w.channel.Revision) // it has started to join its groups
 	w.drain(c, nil)
 	w.reopen()
 	w.publish(func(ch *sdk.Channel) { ch.State = sdk.Idle })
@@ -92,28 +84,28 @@ func (w *world) abort(c sdk.Color) {
 	w.ready()
 }
 
-// grow adds queues to the topic, and a producer that finds them at once.
-func (w *world) grow() {
+// grow adds queues to the topic, and starts a producer that finds them immediately.
+func (w *testSubscriber) grow() {
 	w.t.Helper()
 	do(w.t, w.broker.grow(orders.Topic, 2*queues))
 	w.load.bySDK(w.t, "late")
 }
 
-// breakBroker drains green while the broker is away.
-func (w *world) breakBroker(clean bool) {
+// breakBroker drains green while the broker is restarted.
+func (w *testSubscriber) breakBroker(clean bool) {
 	w.t.Helper()
 	w.drain(sdk.Green, func() {
 		w.note(restarted)
 		do(w.t, w.broker.restart(clean))
-		w.note(restarted) // it may have taken long
+		w.note(restarted) // the restart may have taken long
 		w.restarts++
 	})
 	w.reopen()
 }
 
-// round is a release with all that can happen, and with a way back and a handover
-// during its steps; in every second one there are two of each.
-func (w *world) round(number int) {
+// round performs a release with all disturbances, and migrates the consumer groups back and forth
+// during its steps. Every second round does this twice.
+func (w *testSubscriber) round(number int) {
 	w.t.Helper()
 	w.drain(sdk.Blue, nil)
 	w.reopen()
@@ -137,19 +129,12 @@ func (w *world) round(number int) {
 	w.abort(sdk.Colors[number%2])
 }
 
-// Through releases of a subscriber and handovers of its subscription every message is
-// handled, by one group, the one that owns it, and by no process of a colour that is
-// drained.
+// testReleases runs releases and consumer group migrations under load. The group that owns a
+// message must handle it, and no other group. No process of a drained colour may handle messages.
 func testReleases(t *testing.T, b broker) {
-	messages, pause := 2000, 20*time.Millisecond
-	if n, err := strconv.Atoi(os.Getenv(longEnv)); err == nil {
-		messages, pause = n, 4*time.Millisecond
-	}
-	if messages == 1 {
-		messages = 100_000
-	}
+	messages, pause := int64(soak.Pick(2000, 100_000)), soak.Pick(20*time.Millisecond, 4*time.Millisecond)
 	begin := time.Now()
-	w := newWorld(t, b, pause)
+	w := newTestSubscriber(t, b, pause)
 	w.ready()
 	w.load.bySDK(t, "sdk-1")
 	w.load.bySDK(t, "sdk-2")
@@ -160,7 +145,7 @@ func testReleases(t *testing.T, b broker) {
 	w.refused()
 	w.handOver()
 	rounds := 0
-	for ; rounds == 0 || w.load.sent.Load() < int64(messages); rounds++ {
+	for ; rounds == 0 || w.load.sent.Load() < messages; rounds++ {
 		w.round(rounds)
 		t.Logf("%v: %d rounds, %d sent, %d handled", time.Since(begin).Round(time.Second), rounds+1, w.load.sent.Load(), w.count())
 	}
@@ -174,13 +159,13 @@ func testReleases(t *testing.T, b broker) {
 		w.handovers, w.kills, w.restarts, w.history().Epoch, w.channel.Revision)
 }
 
-func (w *world) count() int {
+func (w *testSubscriber) count() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.handled[sdk.Blue]) + len(w.handled[sdk.Green])
 }
 
-func (w *world) check() {
+func (w *testSubscriber) check() {
 	w.t.Helper()
 	counts := w.ledger.Count()
 	w.t.Logf("%s; by group: %v; in queues that were added: %d", counts, counts.ByGroup, w.load.late.Load())
@@ -194,7 +179,7 @@ func (w *world) check() {
 	}
 	blue, green := float64(w.load.evenly[sdk.Blue].Load()), float64(w.load.evenly[sdk.Green].Load())
 	w.t.Logf("while both colours had the same share: %.0f messages for blue, %.0f for green", blue, green)
-	if sigma := math.Sqrt(blue+green) / 2; sigma == 0 || math.Abs(blue-green)/2 > 5*sigma { // one failure in a million runs
+	if sigma := math.Sqrt(blue+green) / 2; sigma == 0 || math.Abs(blue-green)/2 > 5*sigma { // fails in one of a million correct runs
 		w.t.Errorf("of %.0f messages blue had %.0f, want half of them ± %.0f", blue+green, blue, 5*sigma)
 	}
 	if w.load.late.Load() == 0 {

@@ -17,14 +17,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// testRules shows why messages are owned as they are: the same load and the same
-// handovers with other rules, which one would think of first.
+// testRules shows why the ownership of messages depends on the history. It runs the same load and
+// the same migrations with two simpler rules, which must fail.
 func testRules(t *testing.T, names []string) {
 	for _, r := range []struct {
 		name string
 		rule rule
 		ok   bool
-		// quiet is after what silence a message counts as lost; 0: long.
+		// quiet is the time without messages after which missing ones count as lost; 0 means a long
+		// time.
 		quiet time.Duration
 	}{
 		{"history", byHistory, true, 0},
@@ -45,17 +46,17 @@ func testRules(t *testing.T, names []string) {
 	}
 }
 
-// rule says which group owns a message, as a process sees it that knows so much of
-// the handovers.
+// rule returns the colour of the group that owns a message. known contains the migrations that the
+// process knows.
 type rule func(ctx context.Context, c *contest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error)
 
-// byHistory is the rule of the product.
+// byHistory is the rule of the module.
 func byHistory(ctx context.Context, c *contest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error) {
 	o, err := known.Owner(ctx, c.sub, stampOf(m))
 	return o.Color, err
 }
 
-// byPresentRules goes by what the process's rules say when it looks at the message.
+// byPresentRules uses the rules that the process has when it receives the message.
 func byPresentRules(_ context.Context, c *contest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error) {
 	if !known.History().IsOpen(c.sub) {
 		return sdk.Neutral, nil
@@ -63,9 +64,10 @@ func byPresentRules(_ context.Context, c *contest, known *mq.Follower, m *primit
 	return mq.Decision(stampOf(m).Text, release), nil
 }
 
-// byStoreTime goes by when the broker stored the message: before a handover or after.
+// byStoreTime compares the time at which the broker has stored the message with the times of the
+// migrations.
 func byStoreTime(_ context.Context, c *contest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error) {
-	before := 0 // handovers that the process knows of
+	before := 0 // number of known migrations before the message
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, at := range c.handovers[:known.History().Epoch] {
@@ -90,20 +92,20 @@ type contest struct {
 	names   []string
 	sub     mq.Subscription
 	rule    rule
-	parties [3]party // two that consume, one that sends
+	parties [3]party // two consumers and one producer
 
 	mu        sync.Mutex
 	handovers []time.Time
 }
 
-// party is a process: it hears of handovers later than the one before.
+// party is a process. Each party learns of a migration later than the previous one.
 type party struct {
 	source  *sdk.MemorySource
 	history *mq.Follower
 	rmq     *rmq.Messages
 }
 
-// apart is by how much one process hears of a handover after the other.
+// apart is the delay between two parties.
 const apart = 200 * time.Millisecond
 
 func newContest(t *testing.T, names []string, name string, r rule) *contest {
@@ -126,7 +128,7 @@ func newContest(t *testing.T, names []string, name string, r rule) *contest {
 	return c
 }
 
-// run sends messages while the subscription is handed over, there and back.
+// run sends messages while the subscription is migrated back and forth.
 func (c *contest) run(quiet time.Duration) mqledger.Report {
 	c.t.Helper()
 	p := startProducer(c.t, c.names, c.sub.Group)
@@ -138,7 +140,7 @@ func (c *contest) run(quiet time.Duration) mqledger.Report {
 	report, err := mqledger.Run(ctx, mqledger.Config{
 		Nodes: 2, Groups: groupsOf(c.sub), Producers: 4, Messages: 1500, Pause: 8 * time.Millisecond, Quiet: quiet,
 		Driver: c.driver,
-		Judge:  func(string) mq.Judge { return ownAll }, // the handler asks the rule
+		Judge:  func(string) mq.Judge { return ownAll }, // the handler applies the rule
 		Send: func(ctx context.Context, key string) (string, error) {
 			once.Do(func() { operator.Go(func() { c.handOver(ctx) }) })
 			history := c.parties[2].history.History()
@@ -154,7 +156,7 @@ func (c *contest) run(quiet time.Duration) mqledger.Report {
 	return report
 }
 
-// handOver opens the subscription and closes it again, until ctx ends.
+// handOver repeatedly migrates the subscription and reverts this, until ctx ends.
 func (c *contest) handOver(ctx context.Context) {
 	tick := time.NewTicker(3 * apart)
 	defer tick.Stop()

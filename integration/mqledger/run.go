@@ -12,53 +12,53 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 
-// Config says what [Run] does.
+// Config configures [Run].
 type Config struct {
-	// Nodes is how many members each group has.
+	// Nodes is the number of members of each group.
 	Nodes int
 	// Groups are the consumer groups of the subscription.
 	Groups []string
-	// Driver makes the driver of one node's membership in one group. The message
-	// handler calls handled for each message that it was given, with its key.
+	// Driver returns the driver for the membership of one node in one group. Its message handler
+	// must call handled with the key of each received message.
 	Driver func(node int, group string, handled func(key string)) (mq.Driver, error)
-	// Judge is what a group's members ask about messages.
+	// Judge returns the function that decides whether a group owns a message.
 	Judge func(group string) mq.Judge
 
-	// Producers is how many goroutines send, Messages how many messages they send
-	// together, Pause how long each waits between two.
+	// Producers is the number of goroutines that send. Messages is the total number of messages.
+	// Pause is the pause of each producer between two messages.
 	Producers, Messages int
 	Pause               time.Duration
-	// Send sends one message and returns which group owns it, "" if it cannot tell.
-	// It is called concurrently.
+	// Send sends one message and returns the group that owns it, or "" if this is unknown. It is
+	// called concurrently.
 	Send func(ctx context.Context, key string) (owner string, err error)
 
-	// Churn, when it is not zero, is how often a member leaves its group and joins it
-	// again, one after the other, while messages are sent.
+	// Churn is the interval at which members leave and join again, one after the other, while
+	// messages are sent. 0 means never.
 	Churn time.Duration
-	// LeaveLimit bounds a member's leaving, 30 s by default.
+	// LeaveLimit is the maximum time for a member to leave. The default is 30 s.
 	LeaveLimit time.Duration
-	// Quiet is how long nothing may be handled before what is missing is given up for
-	// lost, a minute by default.
+	// Quiet is the time without handled messages after which missing ones count as lost. The
+	// default is a minute.
 	Quiet time.Duration
 }
 
-// Report is what happened.
+// Report contains the results of a run.
 type Report struct {
 	Counts
-	// Stats are the sums over all memberships that have ended.
+	// Stats contains the sums over all memberships that have ended.
 	Stats mq.MemberStats
-	// Joins and Leaves count memberships, Forced those whose Leave returned an error.
+	// Joins and Leaves count memberships. Forced counts those for which Leave returned an error.
 	Joins, Leaves, Forced int
-	// LongestLeave is the longest time that a Leave took.
+	// LongestLeave is the maximum duration of a Leave.
 	LongestLeave time.Duration
-	// Took is the time from the first message to the last one handled.
+	// Took is the time from the first message until the last one was handled.
 	Took time.Duration
 }
 
-// askEvery is how often the ledger is looked at while messages are on their way.
+// askEvery is the interval at which the ledger is checked.
 const askEvery = 20 * time.Millisecond
 
-// run is a run of the program.
+// run is the state of one run.
 type run struct {
 	cfg    Config
 	ledger Ledger
@@ -67,16 +67,16 @@ type run struct {
 	report Report
 }
 
-// seat is one membership of a node, which may be empty.
+// seat is one membership of a node, which may be vacant.
 type seat struct {
 	group  string
 	driver mq.Driver
 	member mq.Member
 }
 
-// Run joins all members, sends all messages, waits until they have been handled,
-// lets all members leave and counts. The error says that the run itself failed or
-// was cancelled; what became of the messages is in the report either way.
+// Run joins all members, sends all messages, waits until they have been handled, and removes all
+// members. It returns an error if the run itself failed or was cancelled. The report contains the
+// results of the messages in both cases.
 func Run(ctx context.Context, cfg Config) (Report, error) {
 	if cfg.Nodes < 1 || len(cfg.Groups) == 0 || cfg.Producers < 1 || cfg.Messages < 1 {
 		return Report{}, errors.New("mqledger: nodes, groups, producers and messages must be at least one")
@@ -125,7 +125,7 @@ func (r *run) all(ctx context.Context) error {
 	return err
 }
 
-// seats joins all members; those that have joined are returned with an error.
+// seats joins all members. If it returns an error, it also returns the members that have joined.
 func (r *run) seats(ctx context.Context) ([]*seat, error) {
 	var seats []*seat
 	for node := range r.cfg.Nodes {
@@ -156,7 +156,7 @@ func (r *run) join(ctx context.Context, s *seat) error {
 	return nil
 }
 
-// leave ends a membership, also after ctx has ended.
+// leave ends a membership, even after the end of ctx.
 func (r *run) leave(ctx context.Context, s *seat) {
 	if s.member == nil {
 		return
@@ -177,8 +177,8 @@ func (r *run) leave(ctx context.Context, s *seat) {
 	s.member = nil
 }
 
-// churn lets one member after the other leave and join again, until ctx ends. A
-// join that fails, as it does while the broker is away, is tried again.
+// churn makes the members leave and join again, one after the other, until ctx ends. It retries
+// failed joins, for example while the broker is down.
 func (r *run) churn(ctx context.Context, seats []*seat) error {
 	if r.cfg.Churn <= 0 {
 		return nil
@@ -199,8 +199,7 @@ func (r *run) churn(ctx context.Context, seats []*seat) error {
 	}
 }
 
-// rejoin joins again until it works; a member that cannot is an error only if the
-// time for what is missing is over as well.
+// rejoin joins again, with retries. It returns an error only after the duration of Quiet.
 func (r *run) rejoin(ctx context.Context, s *seat) error {
 	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.cfg.Quiet)
 	defer cancel()
@@ -219,7 +218,7 @@ func (r *run) rejoin(ctx context.Context, s *seat) error {
 	}
 }
 
-// produce sends all messages, each with a key of its own.
+// produce sends all messages, each with a unique key.
 func (r *run) produce(ctx context.Context) {
 	var next atomic.Int64
 	var all sync.WaitGroup

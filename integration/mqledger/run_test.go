@@ -14,8 +14,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// memory is a broker in memory: each group gets every message, and gives it to
-// whichever of its members asks first.
+// memory is an in-memory broker. Each group gets every message, and the first member that asks
+// receives it.
 type memory struct {
 	mu     sync.Mutex
 	groups map[string][]string
@@ -40,7 +40,7 @@ func (m *memory) take(group string) (string, bool) {
 	return waiting[0], true
 }
 
-// driver is one node's membership in a group of the memory.
+// driver is the membership of one node in a group of the broker.
 type driver struct {
 	broker  *memory
 	handled func(key string)
@@ -59,7 +59,7 @@ func (d *driver) Join(_ context.Context, group string, judge mq.Judge) (mq.Membe
 type member struct {
 	cancel context.CancelFunc
 	done   chan struct{}
-	stats  mq.MemberStats // read after done
+	stats  mq.MemberStats // read only after done is closed
 }
 
 func (m *member) work(ctx context.Context, d *driver, group string, judge mq.Judge) {
@@ -76,7 +76,7 @@ func (m *member) work(ctx context.Context, d *driver, group string, judge mq.Jud
 		if !ok {
 			continue
 		}
-		// The key stands for what a producer stamps on a message.
+		// In this test, the key takes the place of the producer's decision.
 		if own, _ := judge(ctx, "topic", mq.Stamp{Text: key}); own {
 			m.stats.Owned++
 			d.handled(key)
@@ -94,7 +94,7 @@ func (m *member) Leave(context.Context) error {
 
 func (m *member) Stats() mq.MemberStats { return m.stats }
 
-// ownerOf is the rule of these tests: odd keys are blue's.
+// ownerOf is the rule of these tests: blue owns odd keys.
 func ownerOf(key string) string {
 	if strings.ContainsAny(key[len(key)-1:], "13579") {
 		return "g__blue"
@@ -106,11 +106,11 @@ func TestRunCounts(t *testing.T) {
 	const messages = 500
 	tests := []struct {
 		name    string
-		drop    bool // the broker forgets one message in ten
-		all     bool // every group takes every message for its own
-		swapped bool // each group takes the other's
-		again   bool // the handler is called twice for one message in ten
-		fail    bool // one send in ten fails
+		drop    bool // the broker loses one in ten messages
+		all     bool // every group claims every message
+		swapped bool // each group claims the messages of the other
+		again   bool // the handler is called twice for one in ten messages
+		fail    bool // one in ten sends fails
 		want    mqledger.Counts
 		wantErr string
 	}{

@@ -8,12 +8,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// gated is a source whose history of handovers stands still while it is shut.
+// gated is a source that can freeze the history of consumer group migrations.
 type gated struct {
 	sdk.Source
 
 	mu       sync.Mutex
-	still    *string // nil: open
+	still    *string // the frozen history; nil if the gate is open
 	watchers []func(string)
 }
 
@@ -62,7 +62,7 @@ func (g *gated) Load(ctx context.Context, dataID string) (string, error) {
 	return g.Source.Load(ctx, dataID)
 }
 
-// Watch implements sdk.Source. A watcher of the history stays until the end.
+// Watch implements sdk.Source. It never removes watchers of the history.
 func (g *gated) Watch(dataID string, changed func(string)) (stop func(), err error) {
 	if dataID != mq.DataID {
 		return g.Source.Watch(dataID, changed)

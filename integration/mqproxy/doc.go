@@ -1,3 +1,2 @@
-// Package mqproxy has consumers and producers of RocketMQ's gRPC protocol on a real
-// proxy: see the tests.
+// Package mqproxy tests consumers and producers of RocketMQ's gRPC protocol with a real proxy.
 package mqproxy

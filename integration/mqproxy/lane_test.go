@@ -13,6 +13,7 @@ import (
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq5"
@@ -20,10 +21,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// feature is the subscription that has a lane.
-var feature = mq.Subscription{Group: "feature", Topic: "feature"}
+// feature is the subscription of the lane.
+var feature = mq.Subscription{Group: "proxy-feature", Topic: "proxy-feature"}
 
-// arrivals are where messages were handled: process, group and lane of the request.
+// arrivals records the process, group and lane in which each message was handled.
 type arrivals struct {
 	mu sync.Mutex
 	of map[string][]string
@@ -43,7 +44,8 @@ func (a *arrivals) of20(name string) (places []string, all bool) {
 	return slices.Compact(places), true
 }
 
-// The messages of a lane go to its process, and to the baseline while that is away.
+// testLane checks that the process of a lane handles the messages of the lane, and that the
+// baseline handles them while this process is stopped.
 func testLane(t *testing.T, s *rocketmq.Server) {
 	prepare(t, s, feature)
 	admin, err := rmq.NewAdmin([]string{s.NameServer().Addr()}, primitive.Credentials{})
@@ -77,8 +79,9 @@ func testLane(t *testing.T, s *rocketmq.Server) {
 		return client, r
 	}
 	lane, ofLane := run("f-1", sdk.Identity{Lane: "f-1"})
-	await(t, "the lane's process runs its group", func() bool { return runs(ofLane) })
-	_, baseline := run("baseline", sdk.Identity{}) // later: it runs what it finds without a member
+	eventually.True(t, "the lane's process runs its group", func() bool { return runs(ofLane) })
+	// Start it later, because it handles the messages of lanes without a member.
+	_, baseline := run("baseline", sdk.Identity{})
 	do(t, baseline.Ready(t.Context()))
 	p := startProducer(t, s, feature.Topic)
 	batch := func(name, text, want string) {
@@ -90,7 +93,7 @@ func testLane(t *testing.T, s *rocketmq.Server) {
 			_, err := p.Send(t.Context(), msg)
 			do(t, err)
 		}
-		await(t, name+" is handled", func() bool { _, all := got.of20(name); return all })
+		eventually.True(t, name+" is handled", func() bool { _, all := got.of20(name); return all })
 		if places, _ := got.of20(name); !slices.Equal(places, []string{want}) {
 			t.Errorf("%s was handled by %q, want %s", name, places, want)
 		}
@@ -98,14 +101,14 @@ func testLane(t *testing.T, s *rocketmq.Server) {
 	if runs(baseline) {
 		t.Error("the baseline runs the lane's group as well")
 	}
-	batch("of the lane ", "@f-1#7", `f-1 in feature__lane_f-1, lane "f-1"`)
-	batch("of none ", "#7", `baseline in feature, lane ""`)
+	batch("of the lane ", "@f-1#7", `f-1 in proxy-feature__lane_f-1, lane "f-1"`)
+	batch("of none ", "#7", `baseline in proxy-feature, lane ""`)
 	do(t, lane.Shutdown(context.Background()))
-	await(t, "the baseline runs it", func() bool { return runs(baseline) })
-	batch("orphaned ", "@f-1#7", `baseline in feature__lane_f-1, lane "f-1"`)
+	eventually.True(t, "the baseline runs it", func() bool { return runs(baseline) })
+	batch("orphaned ", "@f-1#7", `baseline in proxy-feature__lane_f-1, lane "f-1"`)
 }
 
-// laneHistory says that the lane f-1 has a group of its own.
+// laneHistory returns a history in which the lane f-1 has a separate group.
 func laneHistory(t *testing.T) *mq.History {
 	t.Helper()
 	none, err := mq.ParseHistory("")

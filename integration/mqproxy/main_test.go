@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"os"
 	"testing"
-	"time"
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	golang "github.com/apache/rocketmq-clients/golang/v5"
@@ -15,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -22,34 +22,31 @@ import (
 
 func TestMain(m *testing.M) {
 	conformance.SilenceClients()
-	_ = os.Setenv(golang.CLIENT_LOG_ROOT, os.TempDir()) // else the client logs to /logs
+	_ = os.Setenv(golang.CLIENT_LOG_ROOT, os.TempDir()) // otherwise the client writes its logs to /logs
 	golang.ResetLogger()
-	os.Exit(loopback.Main(m, rocketmq.Prepare))
+	os.Exit(loopback.Shared(m, rocketmq.Prepare))
 }
 
 const (
-	service  = "shop"
-	release  = "release" // its channel
-	queues   = 4
-	patience = 2 * time.Minute // for what takes some seconds, on a machine that is busy
+	service = "shop"
+	release = "release" // its channel
+	queues  = 4
 )
 
-// colors name the groups of a subscription; neutral is base.
+// colors identifies the groups of a subscription; neutral is the base group.
 var colors = []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green}
 
 func TestOnTheRealProxy(t *testing.T) {
-	s := rocketmq.RunT(t, rocketmq.Options{
-		Proxy: true, NoAutoGroups: true, NoAutoTopics: true,
-	})
+	s := rocketmq.Shared(t)
 	for name, test := range map[string]func(*testing.T, *rocketmq.Server){"memberships": testMemberships, "release": testRelease, "lane": testLane} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel() // a member without messages takes seconds to leave
+			t.Parallel() // a member without messages needs seconds to leave
 			test(t, s)
 		})
 	}
 }
 
-// prepare makes the topic and the three groups of a subscription.
+// prepare creates the topic and the three groups of a subscription.
 func prepare(t *testing.T, s *rocketmq.Server, sub mq.Subscription) {
 	t.Helper()
 	a, err := rmq.NewAdmin([]string{s.NameServer().Addr()}, primitive.Credentials{})
@@ -60,22 +57,19 @@ func prepare(t *testing.T, s *rocketmq.Server, sub mq.Subscription) {
 	do(t, a.Prepare(t.Context(), sub))
 }
 
-// startProducer starts a producer of the client, which gives a proxy three seconds for its
-// first answer: one that has just started may need more.
+// startProducer starts a producer. It retries, because the client waits only three seconds for the
+// first answer, and a proxy that has just started may need longer.
 func startProducer(t *testing.T, s *rocketmq.Server, topic string) golang.Producer {
 	t.Helper()
 	endpoint, _ := s.Proxy()
-	for begin := time.Now(); ; {
-		p, err := golang.NewProducer(&golang.Config{Endpoint: endpoint, Credentials: &credentials.SessionCredentials{}}, golang.WithTopics(topic))
+	var p golang.Producer
+	eventually.NoError(t, "the producer starts", func() (err error) {
+		p, err = golang.NewProducer(&golang.Config{Endpoint: endpoint, Credentials: &credentials.SessionCredentials{}}, golang.WithTopics(topic))
 		do(t, err)
-		if err = p.Start(); err == nil {
-			t.Cleanup(func() { _ = p.GracefulStop() })
-			return p
-		}
-		if time.Since(begin) > patience {
-			t.Fatalf("not within %v: the producer starts: %v", patience, err)
-		}
-	}
+		return p.Start()
+	})
+	t.Cleanup(func() { _ = p.GracefulStop() })
+	return p
 }
 
 func newClient(t *testing.T, id sdk.Identity, source sdk.Source) *sdk.Client {
@@ -97,20 +91,5 @@ func do(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func await(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	limit := time.NewTimer(patience)
-	defer limit.Stop()
-	for !holds() {
-		select {
-		case <-tick.C:
-		case <-limit.C:
-			t.Fatalf("not within %v: %s", patience, what)
-		}
 	}
 }

@@ -2,8 +2,6 @@ package mqproxy_test
 
 import (
 	"context"
-	"os"
-	"strconv"
 	"testing"
 	"time"
 
@@ -12,24 +10,18 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/mqledger"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq5"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// messagesEnv is how many messages there are in testMemberships.
-const messagesEnv = "BLUEGREEN_MQPROXY_MESSAGES"
-
-// Of the two members that each group has, one after the other leaves and joins again,
-// under load: every message is handled, by the group that owns it, and once.
+// testMemberships covers groups with two members each, which leave and join in turn under load. The
+// group that owns a message must handle it exactly once.
 func testMemberships(t *testing.T, s *rocketmq.Server) {
-	sub := mq.Subscription{Group: "members", Topic: "members"}
+	sub := mq.Subscription{Group: "proxy-members", Topic: "proxy-members"}
 	prepare(t, s, sub)
-	messages := 1000
-	if n, err := strconv.Atoi(os.Getenv(messagesEnv)); err == nil {
-		messages = n
-	}
 	start, err := mq.ParseHistory("")
 	do(t, err)
 	history, err := start.Open(mq.NewMark(), mq.Entry{Service: service, Subscription: sub, Channel: release})
@@ -45,7 +37,7 @@ func testMemberships(t *testing.T, s *rocketmq.Server) {
 	}
 	owner := func(s mq.Stamp) string { return mq.GroupOf(sub.Group, mq.Owner(history, sub, s).Color) }
 	report, err := mqledger.Run(t.Context(), mqledger.Config{
-		Nodes: 2, Groups: groups, Producers: 4, Messages: messages, Pause: 5 * time.Millisecond, Churn: 300 * time.Millisecond,
+		Nodes: 2, Groups: groups, Producers: 4, Messages: soak.Pick(1000, 20_000), Pause: 5 * time.Millisecond, Churn: 300 * time.Millisecond,
 		Driver: func(_ int, _ string, handled func(string)) (mq.Driver, error) {
 			d, err := all.Driver(rmq5.Config{Group: sub.Group, Endpoint: endpoint, Remoting: remoting})
 			if err != nil {
@@ -81,13 +73,13 @@ func testMemberships(t *testing.T, s *rocketmq.Server) {
 	}
 }
 
-// work takes some milliseconds.
+// work needs some milliseconds.
 func work(key string) {
 	timer := time.NewTimer(time.Duration(hash(key)%8) * time.Millisecond)
 	<-timer.C
 }
 
-// textOf decides a message by its key.
+// textOf returns the decision of a message, which depends only on its key.
 func textOf(key string) string {
 	n := hash(key)
 	var ds []sdk.Decision

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/mqledger"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq5"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -20,10 +21,10 @@ import (
 )
 
 // orders is the subscription of the release.
-var orders = mq.Subscription{Group: "stock", Topic: "orders"}
+var orders = mq.Subscription{Group: "proxy-stock", Topic: "proxy-orders"}
 
-// world is a subscriber with a process of each colour, and producers.
-type world struct {
+// testSubscriber is a subscriber with a process of each colour, and producers.
+type testSubscriber struct {
 	t       *testing.T
 	source  *sdk.MemorySource
 	channel *sdk.Channel
@@ -32,14 +33,14 @@ type world struct {
 	ledger  mqledger.Ledger
 
 	mu    sync.Mutex
-	began map[sdk.Color][]time.Time // of each handling
+	began map[sdk.Color][]time.Time // start times of all handler calls
 }
 
-// testRelease drains each colour once and takes it back, under load: every message is
-// handled, by the group that owns it, and by no process that is drained.
+// testRelease drains and reopens each colour under load. The group that owns a message must handle
+// it, and no drained process may handle messages.
 func testRelease(t *testing.T, s *rocketmq.Server) {
 	prepare(t, s, orders)
-	w := newWorld(t, s)
+	w := newTestSubscriber(t, s)
 	stop := w.load(s)
 	defer stop()
 	for _, c := range sdk.Colors {
@@ -58,7 +59,7 @@ func testRelease(t *testing.T, s *rocketmq.Server) {
 		w.mu.Unlock()
 	}
 	stop()
-	do(t, w.ledger.Await(t.Context(), patience))
+	do(t, w.ledger.Await(t.Context(), eventually.Limit))
 	defer w.shutdown()
 	counts := w.ledger.Count()
 	t.Logf("%s; by group: %v", counts, counts.ByGroup)
@@ -73,8 +74,8 @@ func testRelease(t *testing.T, s *rocketmq.Server) {
 	w.checkFilter()
 }
 
-// checkFilter looks whether the broker left out what a group does not own.
-func (w *world) checkFilter() {
+// checkFilter checks that the broker did not deliver messages to groups that do not own them.
+func (w *testSubscriber) checkFilter() {
 	for _, c := range sdk.Colors {
 		for _, g := range w.runners[c].Status().Groups {
 			w.t.Logf("%v in %s: %+v, backlog %d", c, g.Name, g.Stats, g.Backlog)
@@ -85,9 +86,9 @@ func (w *world) checkFilter() {
 	}
 }
 
-func newWorld(t *testing.T, s *rocketmq.Server) *world {
+func newTestSubscriber(t *testing.T, s *rocketmq.Server) *testSubscriber {
 	t.Helper()
-	w := &world{t: t, clients: map[sdk.Color]*sdk.Client{}, runners: map[sdk.Color]*mq.Runner{}, began: map[sdk.Color][]time.Time{}}
+	w := &testSubscriber{t: t, clients: map[sdk.Color]*sdk.Client{}, runners: map[sdk.Color]*mq.Runner{}, began: map[sdk.Color][]time.Time{}}
 	w.channel = &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: release, Revision: 1, State: sdk.Active, Services: []string{service},
 		Share: sdk.Both(50), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
@@ -102,7 +103,7 @@ func newWorld(t *testing.T, s *rocketmq.Server) *world {
 	text, err := history.Document()
 	do(t, err)
 	w.source.Put(mq.DataID, text)
-	_, both := s.Proxy() // takes either protocol
+	_, both := s.Proxy() // accepts both protocols
 	for _, c := range sdk.Colors {
 		client := newClient(t, sdk.Identity{Service: service, Color: c}, w.source)
 		follower := mq.Follow(client)
@@ -119,17 +120,17 @@ func newWorld(t *testing.T, s *rocketmq.Server) *world {
 	return w
 }
 
-// shutdown ends both processes at once: without messages each takes some seconds.
-func (w *world) shutdown() {
+// shutdown stops both processes at the same time, because each needs some seconds without messages.
+func (w *testSubscriber) shutdown() {
 	var all sync.WaitGroup
 	for _, c := range w.clients {
-		all.Go(func() { _ = c.Shutdown(context.Background()) }) // newClient looks at the result
+		all.Go(func() { _ = c.Shutdown(context.Background()) }) // newClient checks the result
 	}
 	all.Wait()
 }
 
-// handler fails at some messages the first time.
-func (w *world) handler(c sdk.Color) rmq5.Handler {
+// handler returns a handler that fails at the first attempt for some messages.
+func (w *testSubscriber) handler(c sdk.Color) rmq5.Handler {
 	return func(ctx context.Context, msg *v2.Message) error {
 		key := string(msg.GetBody())
 		w.mu.Lock()
@@ -144,7 +145,7 @@ func (w *world) handler(c sdk.Color) rmq5.Handler {
 	}
 }
 
-func (w *world) publish(share sdk.PerColor[int], stage sdk.PerColor[sdk.Stage]) {
+func (w *testSubscriber) publish(share sdk.PerColor[int], stage sdk.PerColor[sdk.Stage]) {
 	w.t.Helper()
 	w.channel = w.channel.Clone()
 	w.channel.Share, w.channel.Stage = share, stage
@@ -154,23 +155,23 @@ func (w *world) publish(share sdk.PerColor[int], stage sdk.PerColor[sdk.Stage]) 
 	w.source.Put(sdk.ChannelDataID(release), text)
 }
 
-// ready waits until both processes run the groups that they are to run, and no others.
-func (w *world) ready() {
+// ready waits until both processes run exactly the required groups.
+func (w *testSubscriber) ready() {
 	w.t.Helper()
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(w.t.Context(), eventually.Limit)
 	defer cancel()
 	begin := time.Now()
 	for _, c := range sdk.Colors {
 		if !w.clients[c].WaitFor(ctx, release, w.channel.Revision) {
-			w.t.Fatalf("not within %v: %v has the rules", patience, c)
+			w.t.Fatalf("not within %v: %v has the rules", eventually.Limit, c)
 		}
 		do(w.t, w.runners[c].Ready(ctx))
 	}
 	w.t.Logf("ready for revision %d after %v", w.channel.Revision, time.Since(begin).Round(time.Millisecond))
 }
 
-// flow waits until a colour has begun some messages more.
-func (w *world) flow(c sdk.Color, some int) {
+// flow waits until a colour has started to handle a number of further messages.
+func (w *testSubscriber) flow(c sdk.Color, some int) {
 	w.t.Helper()
 	count := func() int {
 		w.mu.Lock()
@@ -178,12 +179,12 @@ func (w *world) flow(c sdk.Color, some int) {
 		return len(w.began[c])
 	}
 	before := count()
-	await(w.t, c.String()+" handles messages", func() bool { return count() >= before+some })
+	eventually.True(w.t, c.String()+" handles messages", func() bool { return count() >= before+some })
 }
 
-// load sends messages until stop is called: of requests that begin with them, and of a
-// producer without the SDK.
-func (w *world) load(s *rocketmq.Server) (stop func()) {
+// load sends messages until stop is called. Some start a request, others come from a producer
+// without the SDK.
+func (w *testSubscriber) load(s *rocketmq.Server) (stop func()) {
 	w.t.Helper()
 	web := newClient(w.t, sdk.Identity{Service: "web"}, w.source)
 	history := mq.Follow(web)
@@ -209,7 +210,7 @@ func (w *world) load(s *rocketmq.Server) (stop func()) {
 	}
 }
 
-func (w *world) send(p golang.Producer, h *mq.History, key string) {
+func (w *testSubscriber) send(p golang.Producer, h *mq.History, key string) {
 	msg := &golang.Message{Topic: orders.Topic, Body: []byte(key)}
 	if _, err := p.Send(context.Background(), msg); err != nil {
 		w.ledger.Doubtful(key)

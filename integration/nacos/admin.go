@@ -12,8 +12,7 @@ import (
 	"strings"
 )
 
-// Instance is one record of a service as the server's operator sees it, disabled
-// ones included.
+// Instance is a record of a service in the admin API. The API also returns disabled records.
 type Instance struct {
 	IP        string            `json:"ip"`
 	Port      int               `json:"port"`
@@ -27,15 +26,15 @@ type Instance struct {
 
 var errNotFound = errors.New("not found")
 
-// codeServerError is the code in the body of an answer that something is not
-// found; a path that the server does not know has none.
+// codeServerError is the code in the body if an object was not found. If the server does not know
+// the path, the body contains no such code.
 const codeServerError = 30000
 
 const adminPath = "/nacos/v3/admin/ns/instance"
 
-// AdminList lists all instances of a service through the server's admin API, also
-// those that subscribers never see because they are disabled. A service without
-// instances, for which the server answers "not found", is an empty list.
+// AdminList returns all instances of a service from the server's admin API, including disabled
+// ones, which subscribers do not receive. If the service has no instances, the server answers "not
+// found", and AdminList returns an empty list.
 func (s *Server) AdminList(ctx context.Context, group, service string) ([]Instance, error) {
 	var list []Instance
 	query := url.Values{"groupName": {group}, "serviceName": {service}}
@@ -46,9 +45,8 @@ func (s *Server) AdminList(ctx context.Context, group, service string) ([]Instan
 	return list, err
 }
 
-// AdminUpdate does what an operator does in the console: it sets weight, enabled
-// and metadata of one instance. From then on the server prefers these values to
-// what the instance's own client sends.
+// AdminUpdate sets the weight, enabled flag and metadata of an instance, like an operator in the
+// console. Afterwards the server prefers these values to those of the instance's own client.
 func (s *Server) AdminUpdate(ctx context.Context, group, service string, i Instance) error {
 	metadata, err := json.Marshal(i.Metadata)
 	if err != nil {

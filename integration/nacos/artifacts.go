@@ -7,9 +7,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 )
 
-// Version is the Nacos version that Start runs. Its own project publishes no
-// server to Maven repositories; this is a repackaging of the same sources, fit
-// for tests and nothing else.
+// Version is the Nacos version that Start runs. The Nacos project does not publish its server in
+// Maven repositories. This is a repackaged build of the same sources; use it only for tests.
 const Version = "3.1.0"
 
 //go:embed pom.xml
@@ -30,8 +29,8 @@ func bundle() javabundle.Bundle {
 	}
 }
 
-// Prepare resolves and checks the server's artifacts (about 150 MB, once per
-// machine), so that a later Start needs no network. Pass it to loopback.Main.
+// Prepare downloads and checks the server's artifacts (about 150 MB, once per machine), so that a
+// later Start needs no network. Pass it to loopback.Main.
 func Prepare(ctx context.Context) error {
 	_, err := bundle().Resolve(ctx)
 	return err

@@ -14,14 +14,14 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 )
 
-// Admin is the user that WithLogin makes.
+// Admin is the user that WithLogin creates.
 const (
 	Admin         = "nacos"
 	AdminPassword = "admin-password"
 )
 
-// WithLogin returns the options of a server that asks for a user name and a
-// password, with tokens that expire after tokenTTL (whole seconds).
+// WithLogin returns the options of a server that requires a login. Its tokens expire after
+// tokenTTL, in whole seconds.
 func (o Options) WithLogin(tokenTTL time.Duration) Options {
 	p := map[string]string{
 		"nacos.core.auth.enabled":                           "true",
@@ -44,7 +44,7 @@ func (o Options) WithLogin(tokenTTL time.Duration) Options {
 	return o
 }
 
-// auth asks the API of users; 409 is what it says of a user that exists.
+// auth calls the user API. It accepts status 409, which means that the user already exists.
 func (s *Server) auth(ctx context.Context, method, path string, form url.Values) error {
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+s.Addr()+"/nacos"+path, strings.NewReader(form.Encode()))
 	if err != nil {

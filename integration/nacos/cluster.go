@@ -3,20 +3,14 @@ package nacos
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"strconv"
 	"sync"
 	"testing"
 )
 
-// memberStep is between the HTTP ports of two members, far enough that their blocks
-// of ports do not meet.
-const memberStep = 10
-
-// StartCluster starts the members of a cluster at once and returns when each of
-// them serves, as Start says. A member that is stopped or killed is missed by the
-// others; Restart brings it back.
+// StartCluster starts the members of a cluster at the same time and returns when each of them
+// serves, as described for Start. A stopped or killed member can be started again with Restart.
 func StartCluster(ctx context.Context, members int, opts Options) (cluster []*Server, err error) {
 	defer func() {
 		if err != nil {
@@ -24,16 +18,16 @@ func StartCluster(ctx context.Context, members int, opts Options) (cluster []*Se
 			cluster = nil
 		}
 	}()
-	base, err := freeBlocks(members)
-	if err != nil {
-		return nil, err
+	opts.secret = newSecret() // members refuse requests from servers without the common secret
+	claims := make([]claim, members)
+	for i := range claims {
+		if claims[i], err = opts.claimPort(); err != nil {
+			return nil, err // the claims of the other members end with the process
+		}
+		opts.Members = append(opts.Members, net.JoinHostPort(self, strconv.Itoa(claims[i].port)))
 	}
-	opts.secret = newSecret() // members answer nobody who cannot say it
-	for i := range members {
-		opts.Members = append(opts.Members, net.JoinHostPort(self, strconv.Itoa(base+i*memberStep)))
-	}
-	for i := range members {
-		opts.Port = base + i*memberStep
+	for _, c := range claims {
+		opts.claimed = &c
 		s, err := prepare(ctx, opts)
 		if err != nil {
 			return cluster, err
@@ -51,8 +45,8 @@ func StartCluster(ctx context.Context, members int, opts Options) (cluster []*Se
 	return cluster, errors.Join(errs...)
 }
 
-// joins is how often a member is launched: one that has waited in vain for the
-// others to elect a leader ends by itself.
+// joins is how often a member is launched. A member that waits too long for the election of a
+// leader ends by itself.
 const joins = 3
 
 // join launches a member.
@@ -70,7 +64,7 @@ func (s *Server) join(ctx context.Context) (err error) {
 	return err
 }
 
-// stopAll stops servers at once.
+// stopAll stops servers at the same time.
 func stopAll(servers []*Server) {
 	var wg sync.WaitGroup
 	for _, s := range servers {
@@ -79,21 +73,7 @@ func stopAll(servers []*Server) {
 	wg.Wait()
 }
 
-// freeBlocks finds the first HTTP port of so many members.
-func freeBlocks(members int) (int, error) {
-	for base := defaultPort; base < defaultPort+1000; base += members * memberStep {
-		free := true
-		for i := range members {
-			free = free && blockFree(base+i*memberStep)
-		}
-		if free {
-			return base, nil
-		}
-	}
-	return 0, fmt.Errorf("nacos: no free ports for %d members", members)
-}
-
-// RunClusterT is RunT for a cluster.
+// RunClusterT is like RunT, for a cluster.
 func RunClusterT(t testing.TB, members int, opts Options) []*Server {
 	t.Helper()
 	cluster, err := StartCluster(context.Background(), members, opts)

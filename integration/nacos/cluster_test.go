@@ -1,20 +1,21 @@
 package nacos_test
 
 import (
-	"os"
 	"testing"
-	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
-// What one member is told, the others tell, and go on to when it dies. Three servers
-// take a minute, so this is of the long form.
+// TestClusterOutlivesAMember checks that the members share their data, and that clients move to
+// another member when one dies. It belongs to the long form, because three servers need a minute to
+// start.
 func TestClusterOutlivesAMember(t *testing.T) {
-	if os.Getenv("BLUEGREEN_FAULTS_LONG") != "1" {
-		t.Skip("of the long form: BLUEGREEN_FAULTS_LONG=1")
+	if !soak.On() {
+		t.Skipf("of the long form: %s=1", soak.Env)
 	}
 	members := nacos.RunClusterT(t, 3, nacos.Options{HeapMB: 384})
 	writer, reader := namingClient(t, members[0]), namingClient(t, members[1])
@@ -27,10 +28,10 @@ func TestClusterOutlivesAMember(t *testing.T) {
 			return err == nil && len(list) == want
 		}
 	}
-	eventually(t, time.Minute, "another member shows the record", sees(1))
+	eventually.True(t, "another member shows the record", sees(1))
 	members[2].Kill()
 	if _, err := namingClient(t, members[0]).RegisterInstance(instance("clustered", 2)); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, "a record made without the third", sees(2))
+	eventually.True(t, "a record made without the third", sees(2))
 }

@@ -5,26 +5,28 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"fmt"
+	"io"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/integration/internal/ports"
 )
 
-// firstJars must come before all others: two jars bring the same classes, both
-// are needed, and this one's must win.
+// firstJars must come first on the class path. Two required jars contain the same classes, and
+// those of this jar must be used.
 var firstJars = []string{"hessian-4.0.63.jar"}
 
-// opens are the packages into which the server reflects.
+// opens lists the packages to which the server needs reflective access.
 var opens = []string{"java.io", "java.lang", "java.util", "java.lang.reflect"}
 
-// self is the address that the server knows itself by.
+// self is the server's own address.
 const self = "127.0.0.1"
 
-// writeConfig creates the server's folders and its configuration file. The file
-// is on the class path as well, because the server reads it before Spring does.
+// writeConfig creates the server's directories and its configuration file. The file is also on the
+// class path, because the server reads it before Spring does.
 func (s *Server) writeConfig() error {
 	key := cmp.Or(s.opts.secret, newSecret())
 	properties := map[string]string{
@@ -45,13 +47,13 @@ func (s *Server) writeConfig() error {
 		"management.elastic.metrics.export.enabled":     "false",
 		"management.influx.metrics.export.enabled":      "false",
 	}
-	// The default of 3 seconds is too short to create the database on a busy machine;
-	// the server gives up starting then.
+	// On a busy machine, the default of 3 seconds is too short to create the database, and the
+	// server would not start.
 	properties["db.pool.config.connectionTimeout"] = "120000"
 	if len(s.opts.Members) > 0 {
 		properties["nacos.member.list"] = strings.Join(s.opts.Members, ",")
-		// There is nothing to move over from older versions, and a member that looks for
-		// it before there is a leader ends.
+		// There is no data of older versions to migrate. A member that searches for such data
+		// before the election of a leader ends.
 		properties["nacos.config.namespace.compatible.mode"] = "false"
 	}
 	maps.Copy(properties, s.opts.Properties)
@@ -67,7 +69,7 @@ func (s *Server) writeConfig() error {
 	return os.WriteFile(filepath.Join(s.home, "conf", "application.properties"), []byte(text.String()), 0o600)
 }
 
-// newSecret is what servers prove themselves to each other with.
+// newSecret returns a random secret for the authentication between servers.
 func newSecret() string {
 	secret := make([]byte, 36)
 	_, _ = rand.Read(secret) // never fails
@@ -100,8 +102,8 @@ func (s *Server) javaArgs() []string {
 	)
 }
 
-// mode is what tells the server whether it is alone. In a cluster it keeps its data
-// itself, as it does alone, and not in a database beside it.
+// mode returns the option that selects standalone or cluster mode. In both modes the server stores
+// its data itself, not in an external database.
 func (s *Server) mode() string {
 	if len(s.opts.Members) > 0 {
 		return "-DembeddedStorage=true"
@@ -109,53 +111,45 @@ func (s *Server) mode() string {
 	return "-Dnacos.standalone=true"
 }
 
-// defaultPort is the one that every Nacos document names.
+// defaultPort is the default HTTP port of Nacos.
 const defaultPort = 8848
 
-// freePort is the port to use; in a network of its own the server has them all.
-func (o Options) freePort() (int, error) {
-	if o.Space == nil {
-		return freeBlock(o.Port)
-	}
-	return cmp.Or(o.Port, defaultPort), nil
+// block contains the HTTP port and the ports for the cluster and for gRPC.
+var block = ports.Block{Usual: defaultPort, Also: []int{-1000, 1000, 1001}}
+
+// claim is a reserved HTTP port. No other server in the network gets it until Close.
+type claim struct {
+	port int
+	io.Closer
 }
 
-// freeBlock finds an HTTP port whose whole block is free. A wanted port is taken
-// or refused; without one it is the default, else any.
-func freeBlock(want int) (int, error) {
-	if want != 0 {
-		if !blockFree(want) {
-			return 0, fmt.Errorf("nacos: ports %d, %d, %d and %d are not all free", want-1000, want, want+1000, want+1001)
-		}
-		return want, nil
+// claimPort reserves the HTTP port. In a private network all ports are free.
+func (o Options) claimPort() (claim, error) {
+	if o.claimed != nil {
+		return *o.claimed, nil
 	}
-	if blockFree(defaultPort) {
-		return defaultPort, nil
+	if o.Space != nil {
+		return claim{cmp.Or(o.Port, defaultPort), io.NopCloser(nil)}, nil
 	}
-	for range 100 {
-		l, err := net.Listen("tcp4", ":0")
-		if err != nil {
-			return 0, fmt.Errorf("nacos: %w", err)
-		}
-		port := l.Addr().(*net.TCPAddr).Port
-		_ = l.Close()
-		if blockFree(port) {
-			return port, nil
-		}
+	port, held, err := block.Claim(o.Port)
+	if err != nil {
+		return claim{}, fmt.Errorf("nacos: %w", err)
 	}
-	return 0, fmt.Errorf("nacos: no block of free ports found")
+	return claim{port, held}, nil
 }
 
-func blockFree(port int) bool {
-	for _, p := range []int{port - 1000, port, port + 1000, port + 1001} {
-		if p < 1 || p > 65535 {
-			return false
-		}
-		l, err := net.Listen("tcp4", fmt.Sprintf(":%d", p))
-		if err != nil {
-			return false
-		}
-		_ = l.Close()
+// Configure changes a property while the server runs. Nacos applies only some properties without a
+// restart.
+func (s *Server) Configure(name, value string) error {
+	file := filepath.Join(s.home, "conf", "application.properties")
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return fmt.Errorf("nacos: %w", err)
 	}
-	return true
+	lines := slices.DeleteFunc(strings.Split(string(text), "\n"), func(l string) bool { return strings.HasPrefix(l, name+"=") })
+	lines = append(lines, name+"="+value, "")
+	if err := os.WriteFile(file, []byte(strings.Join(lines, "\n")), 0o600); err != nil {
+		return fmt.Errorf("nacos: %w", err)
+	}
+	return nil
 }

@@ -16,16 +16,16 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 )
 
-// probeGroup and probeName are what the readiness probe writes and removes again.
+// probeGroup and probeName identify the records that the readiness probe writes and deletes.
 const (
 	probeGroup = "BLUEGREEN_INTEGRATION"
 	probeName  = "readiness-probe"
 )
 
-// probeEvery is how often the probe writes while it waits for a push.
+// probeEvery is the interval between two writes while the probe waits for a push.
 const probeEvery = time.Second
 
-// awaitPush returns when a naming push and a config push arrived.
+// awaitPush waits until a naming push and a config push have arrived.
 func (s *Server) awaitPush(ctx context.Context) error {
 	dir, err := os.MkdirTemp(s.home, "probe-")
 	if err != nil {
@@ -68,7 +68,8 @@ func (s *Server) awaitNamingPush(ctx context.Context, param vo.NacosClientParam)
 	defer func() { _ = watcher.Unsubscribe(subscription) }()
 	subscribed := false
 	write := func(i int) error {
-		// An empty service may be refused at first; the next round subscribes.
+		// The server may refuse a subscription to an empty service at first. The next round tries
+		// again.
 		if !subscribed {
 			subscribed = watcher.Subscribe(subscription) == nil
 		}
@@ -120,7 +121,7 @@ func publish(client config_client.IConfigClient, key vo.ConfigParam, i int) erro
 	return err
 }
 
-// until writes again and again until a push came.
+// until repeats write until a push arrives.
 func until(ctx context.Context, pushed <-chan struct{}, write func(i int) error) error {
 	tick := time.NewTicker(probeEvery)
 	defer tick.Stop()

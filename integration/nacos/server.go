@@ -1,7 +1,7 @@
-// Package nacos starts and stops a real Nacos server for tests: standalone, on
-// loopback, from artifacts whose versions and checksums are pinned.
+// Package nacos starts and stops a real Nacos server for tests. The server runs in standalone mode
+// on the loopback interface, from artifacts with fixed versions and checksums.
 //
-// In a test, Shared gives one server per test binary and RunT one of its own:
+// In a test, Shared returns one server for each test binary, and RunT starts a separate one:
 //
 //	func TestMain(m *testing.M) { os.Exit(loopback.Main(m, nacos.Prepare)) }
 //
@@ -10,7 +10,7 @@
 //		…
 //	}
 //
-// Starting takes about ten seconds and 450 MB of memory.
+// The start takes about ten seconds and 450 MB of memory.
 package nacos
 
 import (
@@ -33,36 +33,36 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 )
 
-// Options say how a server runs; the zero value is what tests want.
+// Options configures a server. The zero value is suitable for most tests.
 type Options struct {
-	// Port is the HTTP port. Clients find gRPC 1000 above it; the servers of a
-	// cluster use 1001 above and 1000 below. Zero means 8848 when these four are
-	// free, else any free block.
+	// Port is the HTTP port. The gRPC port is 1000 higher; the servers of a cluster also use the
+	// ports 1001 above and 1000 below. 0 means 8848 if these four ports are free, and any free
+	// block otherwise.
 	Port int
-	// HeapMB is the size of the Java heap in megabytes, 512 by default.
+	// HeapMB is the size of the Java heap in megabytes. The default is 512.
 	HeapMB int
 	// Properties are added to the server's application.properties.
 	Properties map[string]string
-	// Space, when set, is the network that the server runs in, on all addresses that
-	// it has there. Host must be one that this process reaches it by.
+	// Space, if set, is the network in which the server runs. The server listens on all its
+	// addresses. Host must be an address at which this process can reach it.
 	Space *loopback.Space
-	// Host is the address that this process reaches the server by, 127.0.0.1 by
-	// default.
+	// Host is the address at which this process reaches the server. The default is 127.0.0.1.
 	Host string
-	// Members, when there are any, are the addresses of a cluster that the server is
-	// one of, itself included; see StartCluster.
+	// Members, if set, contains the addresses of all servers in the cluster, including this one;
+	// see StartCluster.
 	Members []string
-	// secret is common to the members.
-	secret string
-	// Launched, when set, runs each time the server's process is up and before it is
-	// known to serve: where users log in, it makes the first of them.
+	// secret is common to all members of a cluster. claimed is the reserved port of the next one.
+	secret  string
+	claimed *claim
+	// Launched, if set, runs after each start of the server's process, before the check whether the
+	// server serves. If the server requires a login, it creates the first user.
 	Launched func(ctx context.Context, s *Server) error
-	// Client, when set, changes how the check whether the server serves connects.
+	// Client, if set, changes the client configuration for the check whether the server serves.
 	Client func(c *constant.ClientConfig)
-	// Output, when set, receives everything that the server prints.
+	// Output, if set, receives the output of the server.
 	Output io.Writer
-	// StartTimeout bounds Start and Restart, 5 minutes by default: ten seconds are
-	// normal, but a machine busy with other tests is slow.
+	// StartTimeout is the time limit of Start and Restart. The default is 10 minutes: ten seconds
+	// are normal, but a machine with other tests is slow.
 	StartTimeout time.Duration
 }
 
@@ -70,26 +70,27 @@ type Options struct {
 type Server struct {
 	opts  Options
 	port  int
+	claim io.Closer // of the ports; nil if another process has started the server
 	home  string
 	files *javabundle.Resolved
 
-	mu      sync.Mutex // serialises Stop, Restart and Kill
+	mu      sync.Mutex // serializes Stop, Restart and Kill
 	process *proc.Process
 	stopped bool
 }
 
-// launchedLine is what the launcher prints when both halves of Nacos run.
+// launchedLine is the line that the launcher prints when both parts of Nacos run.
 const launchedLine = "BLUEGREEN_NACOS_UP"
 
 // stopGrace is how long a server may take to stop before it is killed.
 const stopGrace = 15 * time.Second
 
-// Start starts a server and returns when it serves: a subscriber got a push of a
-// naming change and one of a config change, which is more than an answering port
-// (a wrong class path breaks exactly the pushes). Stop must be called at the end.
+// Start starts a server and returns when it serves. This means that a subscriber has received a
+// push for a naming change and one for a config change. An open port is not enough, because a wrong
+// class path breaks only the pushes. Stop must be called at the end.
 //
-// An error that says that this machine lacks Java or Maven is a
-// *javabundle.MissingError; RunT and Shared turn it into a skipped test.
+// If this machine lacks Java or Maven, the error is a *javabundle.MissingError. RunT and Shared
+// then skip the test.
 func Start(ctx context.Context, opts Options) (*Server, error) {
 	s, err := prepare(ctx, opts)
 	if err != nil {
@@ -102,13 +103,13 @@ func Start(ctx context.Context, opts Options) (*Server, error) {
 	return s, nil
 }
 
-// prepare makes a server's home.
+// prepare creates the home directory of a server.
 func prepare(ctx context.Context, opts Options) (*Server, error) {
 	if opts.HeapMB == 0 {
 		opts.HeapMB = 512
 	}
 	if opts.StartTimeout == 0 {
-		opts.StartTimeout = 5 * time.Minute
+		opts.StartTimeout = 10 * time.Minute
 	}
 	files, err := bundle().Resolve(ctx)
 	if err != nil {
@@ -117,15 +118,16 @@ func prepare(ctx context.Context, opts Options) (*Server, error) {
 	if opts.Host == "" {
 		opts.Host = "127.0.0.1"
 	}
-	port, err := opts.freePort()
+	claim, err := opts.claimPort()
 	if err != nil {
 		return nil, err
 	}
 	home, err := os.MkdirTemp("", "bluegreen-nacos-")
 	if err != nil {
+		_ = claim.Close()
 		return nil, fmt.Errorf("nacos: %w", err)
 	}
-	s := &Server{opts: opts, port: port, home: home, files: files}
+	s := &Server{opts: opts, port: claim.port, claim: claim, home: home, files: files}
 	if err := s.writeConfig(); err != nil {
 		s.Stop()
 		return nil, fmt.Errorf("nacos: %w", err)
@@ -133,13 +135,13 @@ func prepare(ctx context.Context, opts Options) (*Server, error) {
 	return s, nil
 }
 
-// Addr is the address for clients, such as "127.0.0.1:8848".
+// Addr returns the address for clients, such as "127.0.0.1:8848".
 func (s *Server) Addr() string { return net.JoinHostPort(s.Host(), strconv.Itoa(s.port)) }
 
-// Host is the address without the port.
+// Host returns the address without the port.
 func (s *Server) Host() string { return s.opts.Host }
 
-// listen is the address that the server listens on.
+// listen returns the address on which the server listens.
 func (s *Server) listen() string {
 	if s.opts.Space != nil {
 		return "0.0.0.0"
@@ -147,22 +149,21 @@ func (s *Server) listen() string {
 	return s.opts.Host
 }
 
-// Port is the HTTP port; gRPC is 1000 above it.
+// Port returns the HTTP port. The gRPC port is 1000 higher.
 func (s *Server) Port() int { return s.port }
 
-// Home is the folder of the server's data, logs and configuration; it exists
-// until Stop.
+// Home returns the directory with the server's data, logs and configuration. It exists until Stop.
 func (s *Server) Home() string { return s.home }
 
-// Done is closed when the present server process has ended, for whatever reason.
-// Restart brings a new process, and a new channel.
+// Done returns a channel that is closed when the current server process has ended for any reason.
+// Restart starts a new process with a new channel.
 func (s *Server) Done() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.process.Done()
 }
 
-// Stop ends the server at once and removes its data. It may be called twice.
+// Stop kills the server and deletes its data. It may be called twice.
 func (s *Server) Stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -171,10 +172,10 @@ func (s *Server) Stop() {
 	}
 	s.stopped = true
 	_ = os.RemoveAll(s.home)
+	_ = s.claim.Close()
 }
 
-// Kill ends the server at once, as a crash does. Its data and its ports stay for
-// Restart.
+// Kill kills the server, like a crash. Its data and its ports remain for Restart.
 func (s *Server) Kill() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -183,19 +184,22 @@ func (s *Server) Kill() {
 	}
 }
 
-// Restart stops the server, unless it is dead already, and starts it again on the
-// same ports with the same data. It returns when the server serves, as Start does.
+// Restart stops the server if it is running, and starts it again with the same ports and data. It
+// returns when the server serves, as described for Start.
 func (s *Server) Restart(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stopped {
 		return errors.New("nacos: restart after Stop")
 	}
+	if s.claim == nil {
+		return errors.New("nacos: restart of a server that other tests use as well; take RunT")
+	}
 	s.process.Stop(stopGrace)
 	return s.launch(ctx)
 }
 
-// Logs returns the last lines of what the server printed and of its main log.
+// Logs returns the last lines of the server's output and of its main log.
 func (s *Server) Logs(lines int) string {
 	text := "stdout:\n"
 	if s.process != nil {

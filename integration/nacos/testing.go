@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
+	servers "github.com/bluegreen-go/bluegreen/integration/internal/shared"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 )
 
-// RunT starts a server for one test and stops it at the test's end; its logs are
-// printed when the test failed. A machine without Java or Maven skips the test,
-// or fails it when BLUEGREEN_REQUIRE_REAL is 1.
+// RunT starts a server for one test and stops it when the test ends. If the test has failed, it
+// prints the server's logs. If the machine has no Java or Maven, it skips the test, or fails it
+// with BLUEGREEN_REQUIRE_REAL=1.
 func RunT(t testing.TB, opts ...Options) *Server {
 	t.Helper()
 	var o Options
@@ -34,13 +35,17 @@ var shared struct {
 	err    error
 }
 
-// Shared returns the one server that all tests of this binary share. It starts at
-// the first call and is stopped by loopback.Main, so the package's TestMain must
-// use that. Tests keep apart by service names and data ids of their own, and leave
-// the server running: who wants to kill or restart one takes RunT.
+// Shared returns a server that several tests share. Under cmd/suites, all packages share it;
+// otherwise, the tests of this binary do. The package's TestMain must use loopback.Shared or
+// loopback.Main, which stops the server of this binary at the end. Tests must use unique service
+// names and data IDs, and must not stop the server. A test that kills or restarts its server needs
+// RunT.
 func Shared(t testing.TB) *Server {
 	t.Helper()
 	shared.once.Do(func() {
+		if shared.server, shared.err = find(); shared.server != nil || shared.err != nil {
+			return
+		}
 		shared.server, shared.err = Start(context.Background(), Options{})
 		if shared.err == nil {
 			loopback.AtExit(shared.server.Stop)
@@ -51,6 +56,27 @@ func Shared(t testing.TB) *Server {
 	}
 	logOnFailure(t, shared.server)
 	return shared.server
+}
+
+// description contains the data by which other processes find a server.
+type description struct {
+	Port int
+	Home string
+}
+
+// Describe writes the description of the server into a directory of package shared.
+func (s *Server) Describe(folder string) error {
+	return servers.Describe(folder, "nacos", description{s.port, s.home})
+}
+
+// find returns the server that another process has started, or nil if there is none.
+func find() (*Server, error) {
+	var d description
+	found, err := servers.Find("nacos", &d)
+	if !found {
+		return nil, err
+	}
+	return &Server{opts: Options{Host: self}, port: d.Port, home: d.Home}, nil
 }
 
 func unavailable(t testing.TB, err error) {

@@ -5,13 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
@@ -21,15 +18,10 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// chromiumEnv names the browser where it is not on the PATH.
-const chromiumEnv = "BLUEGREEN_CHROMIUM"
-
-// limit is that of each wait, for a machine that is busy.
-const limit = 2 * time.Minute
-
-// shared is the browser of all tests; each page has cookies of its own.
+// shared is the browser of all tests. Each page has separate cookies.
 type shared struct {
 	once sync.Once
 	ctx  context.Context
@@ -39,28 +31,16 @@ type shared struct {
 
 var chromium shared
 
-func findChromium() (string, error) {
-	if named := os.Getenv(chromiumEnv); named != "" {
-		return exec.LookPath(named)
-	}
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
-		if path, err := exec.LookPath(name); err == nil {
-			return path, nil
-		}
-	}
-	return "", &javabundle.MissingError{What: "Chromium on the PATH or in " + chromiumEnv, Err: exec.ErrNotFound}
-}
-
 func (s *shared) start() {
-	path, err := findChromium()
+	path, err := FindChromium()
 	if err != nil {
 		s.err = err
 		return
 	}
-	// With neither a folder nor a sandbox named, the library makes a new folder, and does
-	// without the sandbox for root only.
+	// Without explicit options for the user data directory and the sandbox, the library creates a
+	// new directory, and disables the sandbox only for root.
 	allocator, freed := chromedp.NewExecAllocator(context.Background(),
-		chromedp.ExecPath(path), chromedp.Headless, chromedp.DisableGPU, chromedp.NoFirstRun, chromedp.WSURLReadTimeout(limit),
+		chromedp.ExecPath(path), chromedp.Headless, chromedp.DisableGPU, chromedp.NoFirstRun, chromedp.WSURLReadTimeout(eventually.Limit),
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-background-networking", true),
 		chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-sync", true),
 		chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("disable-renderer-backgrounding", true),
@@ -72,8 +52,8 @@ func (s *shared) start() {
 	s.err = chromedp.Run(ctx)
 }
 
-// window opens one that shares nothing with others. The library would open a tab, for
-// which there has to be a window.
+// window opens a window with a separate browser context. The library itself would open a tab, which
+// needs an existing window.
 func (s *shared) window() (target.ID, error) {
 	ctx := cdp.WithExecutor(s.ctx, chromedp.FromContext(s.ctx).Browser)
 	own, err := target.CreateBrowserContext().Do(ctx)
@@ -89,7 +69,8 @@ func (s *shared) close() {
 	}
 }
 
-// missing skips the test for what this machine lacks, unless it has to have it.
+// missing skips the test if this machine lacks a requirement, unless the requirements are
+// mandatory.
 func missing(t *testing.T, what string, err error) {
 	t.Helper()
 	if _, lacks := errors.AsType[*javabundle.MissingError](err); lacks && !javabundle.Required() {
@@ -98,7 +79,7 @@ func missing(t *testing.T, what string, err error) {
 	t.Fatal(err)
 }
 
-// page is a window of the browser with cookies of its own.
+// page is a browser window with separate cookies.
 type page struct {
 	t    *testing.T
 	base string
@@ -109,8 +90,8 @@ type page struct {
 	bears  []string
 }
 
-// open opens a window on a path of the estate's panel.
-func (e *estate) open(path string) *page {
+// open opens a window with a path of the panel.
+func (e *testPanel) open(path string) *page {
 	e.t.Helper()
 	chromium.once.Do(chromium.start)
 	if chromium.err != nil {
@@ -127,7 +108,7 @@ func (e *estate) open(path string) *page {
 		cancel()
 	})
 	chromedp.ListenTarget(ctx, p.hear)
-	if err := chromedp.Run(ctx); err != nil { // the window lives as long as the context of its first run
+	if err := chromedp.Run(ctx); err != nil { // the window exists as long as the context of its first run
 		e.t.Fatalf("a new window: %v", err)
 	}
 	p.run(emulation.SetFocusEmulationEnabled(true), emulation.SetLocaleOverride().WithLocale("en-GB"))
@@ -138,7 +119,7 @@ func (e *estate) open(path string) *page {
 
 func (p *page) run(actions ...chromedp.Action) {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.ctx, limit)
+	ctx, cancel := context.WithTimeout(p.ctx, eventually.Limit)
 	defer cancel()
 	if err := chromedp.Run(ctx, actions...); err != nil {
 		p.t.Fatalf("the browser: %v", err)
@@ -150,7 +131,7 @@ func (p *page) visit(path string) {
 	p.run(chromedp.Navigate(p.base + path))
 }
 
-// Widths of windows: a desk's and a phone's.
+// Widths of windows on a desktop and on a phone.
 const (
 	wide   = 1440
 	narrow = 390
@@ -161,7 +142,7 @@ func (p *page) size(width int64) {
 	p.run(emulation.SetDeviceMetricsOverride(width, 900, 1, false))
 }
 
-// hear keeps what the page logs as an error.
+// hear stores the errors that the page logs.
 func (p *page) hear(ev any) {
 	text := ""
 	switch ev := ev.(type) {
@@ -184,14 +165,14 @@ func (p *page) hear(ev any) {
 	p.errors = append(p.errors, text)
 }
 
-// bear says that the browser will log an error with this text, and may.
+// bear allows the page to log errors that contain the text.
 func (p *page) bear(text string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.bears = append(p.bears, text)
 }
 
-// judge fails the test for errors that it did not mean to cause.
+// judge fails the test for all errors that were not allowed.
 func (p *page) judge() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -202,9 +183,9 @@ func (p *page) judge() {
 	}
 }
 
-// try evaluates an expression, which may be a promise; it fails while the page changes.
+// try evaluates an expression, which may be a promise. It returns an error while the page changes.
 func (p *page) try(js string, result any) error {
-	ctx, cancel := context.WithTimeout(p.ctx, limit)
+	ctx, cancel := context.WithTimeout(p.ctx, eventually.Limit)
 	defer cancel()
 	return chromedp.Run(ctx, chromedp.Evaluate(js, result, func(e *runtime.EvaluateParams) *runtime.EvaluateParams { return e.WithAwaitPromise(true) }))
 }
@@ -228,33 +209,30 @@ func (p *page) wait(what, js string) {
 // until polls a condition.
 func (p *page) until(what string, holds func() bool) {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.ctx, limit)
-	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !holds() {
-		select {
-		case <-ctx.Done():
+	met := false
+	defer func() {
+		if !met {
 			text := ""
 			_ = p.try("location.href + '\\n' + document.body.innerText", &text)
-			p.t.Fatalf("not within %s: %s\n%s", limit, what, text)
-		case <-tick.C:
+			p.t.Logf("the page when the test ended: %s", text)
 		}
-	}
+	}()
+	eventually.True(p.t, what, holds)
+	met = true
 }
 
-// at is the element with a test's id.
+// at returns a JavaScript expression for the element with a test ID.
 func at(id string) string { return fmt.Sprintf(`document.querySelector('[data-testid="%s"]')`, id) }
 
-// text is what stands in the element with a test's id.
+// text returns the text of the element with a test ID.
 func (p *page) text(id string) (text string) {
 	p.t.Helper()
 	p.eval("("+at(id)+"?.innerText ?? '')", &text)
 	return text
 }
 
-// click clicks on what a person can reach there. Looking and clicking are one, for the
-// page changes by itself.
+// click clicks on an element that is visible and not covered. The check and the click are a single
+// script, because the page changes by itself.
 func (p *page) click(id string) {
 	p.t.Helper()
 	p.wait("something to click on as "+id, `((e) => {
@@ -268,7 +246,7 @@ func (p *page) click(id string) {
 	})(`+at(id)+")")
 }
 
-// fill types into a field.
+// fill types a text into a field.
 func (p *page) fill(id, text string) {
 	p.t.Helper()
 	p.wait("the field "+id, at(id))

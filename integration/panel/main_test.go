@@ -1,6 +1,3 @@
-// Package panel drives the panel in a real Chromium, as people do: by what is on the
-// page. Whatever a test is about, a page that logs an error, or wants something that its
-// policy forbids, fails it.
 package panel
 
 import (
@@ -13,9 +10,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 )
 
-func TestMain(m *testing.M) { os.Exit(loopback.Main(tidy{m}, prepareAxe)) }
+func TestMain(m *testing.M) { os.Exit(loopback.Shared(tidy{m}, Prepare)) }
 
-// tidy ends the browser after the last test, and looks for leaked goroutines.
+// tidy closes the browser after the last test and then checks for leaked goroutines.
 type tidy struct{ *testing.M }
 
 func (t tidy) Run() int {

@@ -18,10 +18,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// screenshotsEnv names a folder for pictures of all pages.
+// screenshotsEnv is the environment variable with the directory for screenshots of all pages.
 const screenshotsEnv = "BLUEGREEN_SCREENSHOTS"
 
-// connected is what a panel knows of messages, jobs and calls.
+// connected returns options with sample data for messages, jobs and calls.
 func connected() []web.Option {
 	return []web.Option{
 		web.WithMessages(func(context.Context) ([]web.Subscription, error) {
@@ -54,23 +54,26 @@ func connected() []web.Option {
 	}
 }
 
-// Each page, in the middle of a release, can be used by everybody: it is as wide as the
-// window, and axe-core finds nothing serious.
+// TestPages checks the usability of each page during a release: it must fit into the width of the
+// window, and axe-core must find no serious problem.
 func TestPages(t *testing.T) {
-	e := newEstate(t, connected()...)
+	e := newTestPanel(t, connected()...)
 	e.release(byHand)
 	p := e.open("/channels/checkout")
-	for seen := int64(0); e.record().State.At < 5; { // to the share of 10
+	for seen := int64(0); e.record().State.At < 5; { // until the share is 10
 		p.stop(seen)
 		seen = e.record().Revision
 		p.click("say-promote")
 		p.click("go")
 		p.stop(seen)
 	}
+	e.others()
 	looks := []struct{ name, path string }{
 		{"channels", "/"}, {"release", "/channels/checkout"}, {"service", "/channels/checkout/services/order"}, {"history", "/channels/checkout/history"},
 		{"abort", "/channels/checkout/say/abort"}, {"messages", "/messages"}, {"jobs", "/jobs"}, {"explain", "/explain?channel=checkout&to=payment"},
 		{"undo", fmt.Sprintf("/channels/checkout/undo/%d", e.undoable())},
+		{"create", "/create"}, {"edit", "/channels/idle/edit"}, {"begin", "/channels/idle/begin"}, {"idle", "/channels/idle"},
+		{"by-hand", "/channels/shop"}, {"move-share", "/channels/shop/move/share?color=blue"}, {"move-abort", "/channels/shop/move/abort?color=blue"},
 	}
 	for _, lang := range []string{"en", "zh"} {
 		p.visit("/preferences?lang=" + lang)
@@ -81,7 +84,26 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// everyWay looks at a page as wide as a desk's and a phone's, in light and in dark.
+// others creates an idle channel, and one that is moved by hand.
+func (e *testPanel) others() {
+	e.t.Helper()
+	for _, c := range sdk.Colors {
+		if err := e.start("cart", c, "v1"); err != nil {
+			e.t.Fatal(err)
+		}
+	}
+	for name, services := range map[string][]string{"idle": services, "shop": {"cart"}} {
+		if _, err := e.store.Create(e.t.Context(), name, services); err != nil {
+			e.t.Fatal(err)
+		}
+	}
+	if _, err := e.store.Activate(e.t.Context(), "shop", sdk.Release{ID: "s1", Stable: sdk.Green}); err != nil {
+		e.t.Fatal(err)
+	}
+}
+
+// everyWay checks a page at the widths of a desktop and of a phone, with the light and the dark
+// theme.
 func (p *page) everyWay(name, lang string) {
 	p.t.Helper()
 	for _, width := range []int64{narrow, wide} {
@@ -94,18 +116,18 @@ func (p *page) everyWay(name, lang string) {
 			p.theme(theme)
 			look := fmt.Sprintf("%s-%s-%d-%s", name, lang, width, theme)
 			p.picture(look + ".png")
-			if lang == "en" && (width == wide || theme == "light") { // no colour depends on the width
+			if lang == "en" && (width == wide || theme == "light") { // the colours do not depend on the width
 				p.accessible(look)
 			}
 		}
 	}
 }
 
-// What the browser refuses because of the panel's policy is among the errors for which a
-// page fails its test.
+// TestViolationsAreSeen checks that a violation of the panel's content security policy counts as an
+// error of the page.
 func TestViolationsAreSeen(t *testing.T) {
 	const refusal = "Content Security Policy"
-	p := newEstate(t).open("/")
+	p := newTestPanel(t).open("/")
 	p.bear(refusal)
 	p.eval(`document.body.append(Object.assign(document.createElement("script"), {textContent: "window.ran = true"}))`, nil)
 	p.until("the browser refuses a script in the page", func() bool {
@@ -115,8 +137,8 @@ func TestViolationsAreSeen(t *testing.T) {
 	})
 }
 
-// undoable is the last revision that has had other rules than now.
-func (e *estate) undoable() int64 {
+// undoable returns the last revision with rules that differ from the current ones.
+func (e *testPanel) undoable() int64 {
 	e.t.Helper()
 	all, err := view.History(e.t.Context(), e.store, "checkout")
 	if err != nil {
@@ -135,13 +157,13 @@ func (e *estate) undoable() int64 {
 	return 0
 }
 
-// theme is what the system of the reader asks for.
+// theme sets the colour scheme that the system of the reader prefers.
 func (p *page) theme(name string) {
 	p.t.Helper()
 	p.run(emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}}))
 }
 
-// picture keeps the page if somebody wants to see it.
+// picture saves a screenshot if the environment requests it.
 func (p *page) picture(name string) {
 	p.t.Helper()
 	folder := os.Getenv(screenshotsEnv)
@@ -152,5 +174,20 @@ func (p *page) picture(name string) {
 	p.run(chromedp.FullScreenshot(&png, 100))
 	if err := os.WriteFile(filepath.Join(folder, name), png, 0o600); err != nil {
 		p.t.Error(err)
+	}
+}
+
+// accessible fails the test for all problems that axe-core classifies as serious or critical.
+func (p *page) accessible(what string) {
+	p.t.Helper()
+	script, err := loadAxe()
+	if err != nil {
+		missing(p.t, "ACCESSIBILITY", err)
+	}
+	var found []finding
+	p.eval("window.axe !== undefined || (() => {"+script+"})() || true", nil)
+	p.eval(`axe.run({resultTypes: ["violations"]}).then((r) => r.violations.filter((v) => v.impact === "serious" || v.impact === "critical"))`, &found)
+	for _, f := range found {
+		p.t.Errorf("%s: %s", what, f)
 	}
 }

@@ -8,14 +8,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web"
 )
 
-// signIn gives the page a token.
+// signIn enters a token.
 func (p *page) signIn(secret string) {
 	p.t.Helper()
 	p.fill("token", secret)
 	p.click("go")
 }
 
-// live waits until the page hears of what changes.
+// live waits until the page receives updates.
 func (p *page) live() {
 	p.t.Helper()
 	p.wait("the page is live", `document.querySelector("#live:not(.lost):not(:empty)")`)
@@ -30,11 +30,11 @@ func token(t *testing.T, name string, role web.Role) (web.Option, string) {
 	return web.WithTokens(as), secret
 }
 
-// With tokens nobody else is let in, and who may only look has no buttons.
+// TestTokens checks that a panel with tokens requires a login, and that viewers see no buttons.
 func TestTokens(t *testing.T) {
 	ann, annSecret := token(t, "ann", web.Operator)
 	bob, bobSecret := token(t, "bob", web.Viewer)
-	e := newEstate(t, ann, bob)
+	e := newTestPanel(t, ann, bob)
 	e.release(byHand)
 	p := e.open("/channels/checkout")
 	p.everyWay("login", "en")
@@ -54,12 +54,12 @@ func TestTokens(t *testing.T) {
 	p.wait("the buttons of an operator", at("say-promote"))
 }
 
-// Two people decide at once: the second one's click does nothing, and the page says what
-// the first one has done.
+// TestTwoOperators covers two operators who decide at the same time. The second click must have no
+// effect, and the page must show the decision of the first operator.
 func TestTwoOperators(t *testing.T) {
 	ann, annSecret := token(t, "ann", web.Operator)
 	bob, bobSecret := token(t, "bob", web.Operator)
-	e := newEstate(t, ann, bob)
+	e := newTestPanel(t, ann, bob)
 	e.release(byHand)
 	first, second := e.open("/channels/checkout"), e.open("/channels/checkout")
 	first.signIn(annSecret)
@@ -84,10 +84,10 @@ func TestTwoOperators(t *testing.T) {
 	}
 }
 
-// The panel ends under an open page, which says so, and goes on with the next one. Then
-// somebody loads it again.
+// TestRestart restarts the panel while a page is open. The page must show the interruption and
+// continue with the new panel. Then the test reloads the page.
 func TestRestart(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	e.release(byHand)
 	p := e.open("/channels/checkout")
 	p.stop(0)
@@ -111,11 +111,11 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// A panel with tokens knows nobody any more when it comes back: an open page leads to the
-// sign-in, and from there to where it was.
+// TestRestartWithTokens restarts a panel with tokens, which loses its sessions. An open page must
+// lead to the login and then return to its previous path.
 func TestRestartWithTokens(t *testing.T) {
 	ann, secret := token(t, "ann", web.Operator)
-	e := newEstate(t, ann)
+	e := newTestPanel(t, ann)
 	e.release(byHand)
 	p := e.open("/channels/checkout")
 	p.signIn(secret)
@@ -131,9 +131,10 @@ func TestRestartWithTokens(t *testing.T) {
 	p.wait("the page that was open", at("say-promote"))
 }
 
-// The other language is a click away, and the page stays live in it.
+// TestLanguages checks that a click changes the language, and that the page still receives updates
+// afterwards.
 func TestLanguages(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	p := e.open("/channels/checkout")
 	p.click("language")
 	p.wait("Chinese", `document.documentElement.lang === "zh" && document.title.includes("checkout")`)

@@ -12,13 +12,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// status says whether the page shows the release in a status.
+// status returns an expression that is true if the page shows the release in a status.
 func status(s run.Status) string {
 	return fmt.Sprintf(`document.querySelector("#now.%s")`, s)
 }
 
-// stop waits until the release waits for a person, at a later revision than seen, or is
-// over.
+// stop waits until the release waits for an operator at a revision later than seen, or is over.
 func (p *page) stop(seen int64) (over bool) {
 	p.t.Helper()
 	p.wait(fmt.Sprintf("the release waits after revision %d, or is over", seen), status(run.Completed)+" || "+status(run.Waiting)+
@@ -34,10 +33,10 @@ func (p *page) buttons() (all []string) {
 	return all
 }
 
-// A whole release, by clicks alone. At each stop there are the buttons for what may be
-// said, and no others.
+// TestRelease performs a whole release with clicks only. At each stop, the page must contain
+// exactly the buttons for the allowed inputs.
 func TestRelease(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	p := e.open("/")
 	e.release(byHand)
 	p.wait("the channel waits for a person", `document.querySelector(".channel.needs h2 a")`)
@@ -62,32 +61,37 @@ func TestRelease(t *testing.T) {
 	}
 }
 
-// An abort has to be confirmed by typing the channel's name.
+// TestAbort checks that an abort needs one click on its confirmation page, and that giving up the
+// release needs the name of the channel.
 func TestAbort(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	e.release(byHand)
 	p := e.open("/channels/checkout")
 	p.stop(0)
 	p.click("say-abort")
-	p.fill("confirm", "chekcout")
-	p.fill("why", "orders fail")
-	p.bear("status of 422")
+	p.wait("the keyboard is on the button", `document.activeElement === `+at("go"))
 	p.click("go")
-	p.wait("the page says that it was another word", `document.getElementById("wrong")`)
-	if rec := e.record(); rec.State.Status != run.Waiting {
-		t.Errorf("aborted without its confirmation: %s", rec.State.Status)
-	}
-	p.fill("confirm", "checkout")
-	p.click("go")
-	p.wait("everything is on the old code", status(run.Aborted)+` && document.getElementById("log").innerText.includes("orders fail")`)
+	p.wait("everything is on the old code", status(run.Aborted))
 	if got, want := p.buttons(), legal(e.record()); !slices.Equal(got, want) {
 		t.Errorf("buttons %q, legal %q", got, want)
 	}
+	p.click("say-give-up")
+	p.fill("confirm", "chekcout")
+	p.fill("why", "no fix")
+	p.bear("status of 422")
+	p.click("go")
+	p.wait("the page says that it was another word", `document.getElementById("wrong")`)
+	if rec := e.record(); rec.State.Status != run.Aborted {
+		t.Errorf("given up without its confirmation: %s", rec.State.Status)
+	}
+	p.fill("confirm", "checkout")
+	p.click("go")
+	p.wait("the release goes back to the old code", `document.getElementById("log")?.innerText.includes("no fix")`)
 }
 
-// An undo shows what it would change, and is confirmed as an abort is.
+// TestUndo checks that an undo shows its changes and needs the name of the channel.
 func TestUndo(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
 	}
@@ -110,9 +114,9 @@ func TestUndo(t *testing.T) {
 	}
 }
 
-// The keyboard alone is enough, while the page changes under it.
+// TestKeyboard checks that the keyboard alone is sufficient while the page changes.
 func TestKeyboard(t *testing.T) {
-	e := newEstate(t)
+	e := newTestPanel(t)
 	e.release(byHand)
 	p := e.open("/channels/checkout")
 	p.stop(0)

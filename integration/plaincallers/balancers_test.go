@@ -11,11 +11,11 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/invocation"
 
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
-// TestWhichBalancersFollow needs no server: a weight is a parameter of the
-// instance's URL by the time a balancer sees it.
+// TestWhichBalancersFollow needs no server, because load balancers read the weight from the URL of
+// the instance.
 func TestWhichBalancersFollow(t *testing.T) {
 	table := newTable("balancers", "dubbo-go 3.3.2, balancer")
 	for _, name := range []string{
@@ -36,7 +36,7 @@ func TestWhichBalancersFollow(t *testing.T) {
 
 const picks = 10_000
 
-// firstOfTwo is which part of the calls the first of two instances gets.
+// firstOfTwo returns the fraction of the calls that the first of two instances gets.
 func firstOfTwo(balancer string, first, second int) float64 {
 	b := extension.GetLoadbalance(balancer)
 	var list []base.Invoker

@@ -6,35 +6,35 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
-	"github.com/bluegreen-go/bluegreen/internal/rulestest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const (
-	// settle is how long a caller that was not seen to follow had the time to.
-	settle = 4 * time.Second
-	// patience bounds the wait for one that should follow.
-	patience = time.Minute
-)
+// settle is the time after which a caller counts as not following a change.
+const settle = 4 * time.Second
 
-// TestWhatCallersFollow is one story, because each start of a Java process costs
-// seconds: plain providers with edited records, then providers with the SDK.
+// TestWhatCallersFollow is a single test, because each start of a Java process takes seconds. It
+// first replaces one of two plain providers, then edits the records of plain providers, and finally
+// uses providers with the SDK.
 func TestWhatCallersFollow(t *testing.T) {
 	s := nacos.Shared(t)
-	// One after the other: of two that begin an interface at the same time dubbo-go
-	// fails one, since both want to make the document that names the application.
+	// Start them one after the other. If two providers of a new interface start at the same time,
+	// one of them fails in dubbo-go, because both try to create the document with the name of the
+	// application.
 	first := plainProvider(t, s)
 	waitListed(t, s, first)
 	second := plainProvider(t, s)
 	waitListed(t, s, second)
 	f := newFleet(t, s)
 	f.pushed(t, "both", func(byPort map[int]javacaller.PushInstance) bool { return len(byPort) == 2 })
+	first = f.adoption(t, first, second)
 	f.fields(t, first, second)
 	f.rules(t, first, second)
 }
 
-// fields measures what callers do about each field of a record.
+// fields measures how callers react to each field of a record.
 func (f *fleet) fields(t *testing.T, first, second *dubbotest.Node) {
 	t.Helper()
 	table := newTable("fields", "caller | registration | balancer")
@@ -46,8 +46,8 @@ func (f *fleet) fields(t *testing.T, first, second *dubbotest.Node) {
 	table.check(t)
 }
 
-// rules measures what callers do about the rules, with providers that follow them
-// in place of the plain ones.
+// rules measures how callers react to the rules. It replaces the plain providers with providers
+// that follow the rules.
 func (f *fleet) rules(t *testing.T, old ...*dubbotest.Node) {
 	t.Helper()
 	rules := rulestest.New(t, f.server.Addr(), rulesGroup)
@@ -81,7 +81,7 @@ func colored(t *testing.T, s *nacos.Server, color string) *dubbotest.Node {
 	})
 }
 
-// measure judges every caller's calls, and writes a column.
+// measure evaluates the calls of all callers and adds a column to the table.
 func (f *fleet) measure(t *testing.T, table *table, column string, of *dubbotest.Node, judge func(part float64) string) {
 	t.Helper()
 	since := time.Now()
@@ -91,7 +91,7 @@ func (f *fleet) measure(t *testing.T, table *table, column string, of *dubbotest
 		for {
 			part := f.part(t, c, of)
 			text := judge(part)
-			if text == want || *update && time.Since(since) > 2*settle || time.Since(since) > patience {
+			if text == want || *update && time.Since(since) > 2*settle || time.Since(since) > eventually.Limit {
 				table.set(c.name(), column, text)
 				t.Logf("%s: %s: %.3f, %s", c.name(), column, part, text)
 				break
@@ -100,7 +100,7 @@ func (f *fleet) measure(t *testing.T, table *table, column string, of *dubbotest
 	}
 }
 
-// part is which part of a sample of calls a provider gets; all succeed.
+// part returns the fraction of a sample of calls that a provider gets. No call may fail.
 func (f *fleet) part(t *testing.T, c *caller, of *dubbotest.Node) float64 {
 	t.Helper()
 	got, failed := c.call(t, sample)
@@ -117,12 +117,12 @@ func plainProvider(t *testing.T, s *nacos.Server) *dubbotest.Node {
 	})
 }
 
-// waitListed waits until the registry has these providers under both names.
+// waitListed waits until the registry contains these providers under both names.
 func waitListed(t *testing.T, s *nacos.Server, providers ...*dubbotest.Node) {
 	t.Helper()
 	for _, name := range names {
 		for _, p := range providers {
-			eventually(t, name+" is registered", func() bool {
+			eventually.True(t, name+" is registered", func() bool {
 				list, err := s.AdminList(t.Context(), group, name)
 				if err != nil {
 					t.Fatal(err)

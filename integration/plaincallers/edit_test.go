@@ -8,20 +8,20 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
-// field is something of a record that a caller may follow.
+// field is a field of a record that a caller may follow.
 type field struct {
 	title string
-	// set sets it on the first provider's record or on the second's.
+	// set sets the field in the record of the first or of the second provider.
 	set func(i *nacos.Instance, first bool)
-	// judge puts the first provider's part of the calls into words.
+	// judge describes the fraction of the calls that the first provider gets.
 	judge func(part float64) string
 }
 
-// even makes a record in which nothing favours a provider. The weight of a method,
-// which wins over the others, stays away until it is tried.
+// even sets a record so that both providers are equal. The weight of a method has priority over the
+// other weights, so it is only set in its own test.
 func even(i *nacos.Instance) {
 	i.Weight, i.Enabled = 1, true
 	i.Metadata["weight"] = "100"
@@ -30,7 +30,7 @@ func even(i *nacos.Instance) {
 
 const methodWeight = "methods." + dubbotest.Method + ".weight"
 
-// pick is the first value for the first provider.
+// pick returns a for the first provider and b for the second.
 func pick[T any](first bool, a, b T) T {
 	if first {
 		return a
@@ -38,7 +38,7 @@ func pick[T any](first bool, a, b T) T {
 	return b
 }
 
-// fields are set one at a time, everything else being even.
+// fields lists the fields. The test changes one at a time and keeps all others equal.
 func fields(now time.Time) []field {
 	return []field{
 		{"metadata `weight`", func(i *nacos.Instance, first bool) { i.Metadata["weight"] = pick(first, "900", "100") }, nineToOne},
@@ -53,8 +53,8 @@ func fields(now time.Time) []field {
 	}
 }
 
-// apply edits all records of the providers, as an operator does at the console,
-// and waits until subscribers are shown the result.
+// apply edits all records of the providers, like an operator in the console, and waits until
+// subscribers have received the change.
 func (f *fleet) apply(t *testing.T, fd field, first, second *dubbotest.Node) {
 	t.Helper()
 	want := map[int]nacos.Instance{}
@@ -87,7 +87,7 @@ func (f *fleet) apply(t *testing.T, fd field, first, second *dubbotest.Node) {
 	})
 }
 
-// same compares what this test writes.
+// same compares the metadata that this test writes.
 func same(got, want map[string]string) bool {
 	for _, key := range []string{"weight", methodWeight, "timestamp"} {
 		if got[key] != want[key] {

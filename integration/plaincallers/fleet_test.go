@@ -7,7 +7,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 const (
@@ -18,10 +19,11 @@ const (
 	rulesGroup = "BG_PLAIN"
 )
 
-// names are what each provider is registered under: by interface, by application.
+// names lists the service names under which each provider is registered: by interface and by
+// application.
 var names = []string{registered, service}
 
-// caller is one way to call: a row of the table.
+// caller is one kind of caller, which is a row of the table.
 type caller struct {
 	what, mode, balancer string
 	call                 func(t *testing.T, n int) (byPort map[int]int, failed int)
@@ -34,14 +36,14 @@ var (
 	balancers = []string{"random", "roundrobin"}
 )
 
-// fleet is callers of all kinds, and one that only watches.
+// fleet contains callers of all kinds, and one that only watches.
 type fleet struct {
 	server  *nacos.Server
 	callers []*caller
 	watcher *javacaller.Caller
 }
 
-// newFleet starts the callers; there should be providers by then.
+// newFleet starts the callers. The providers must already be registered.
 func newFleet(t *testing.T, s *nacos.Server) *fleet {
 	t.Helper()
 	f := &fleet{server: s}
@@ -105,7 +107,7 @@ func javaCalls(c *javacaller.Caller, balancer string) func(*testing.T, int) (map
 	}
 }
 
-// port is who answered: service/colour/port/version.
+// port returns the port in a reply, which has the form service/colour/port/version.
 func port(t *testing.T, reply string) int {
 	t.Helper()
 	parts := strings.Split(reply, "/")
@@ -119,12 +121,11 @@ func port(t *testing.T, reply string) int {
 	return p
 }
 
-// pushed waits until the Java client of Nacos was shown both names in a state; nil
-// stands for a provider that is not shown.
+// pushed waits until the Java client of Nacos has received lists for both names that satisfy ok.
 func (f *fleet) pushed(t *testing.T, what string, ok func(byPort map[int]javacaller.PushInstance) bool) {
 	t.Helper()
 	for _, name := range names {
-		eventually(t, name+" is shown "+what, func() bool {
+		eventually.True(t, name+" is shown "+what, func() bool {
 			pushes := f.watcher.Pushes(name, group)
 			if len(pushes) == 0 {
 				return false

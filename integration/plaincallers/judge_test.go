@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// sample is how many calls are judged: four standard deviations of a part are 6
-// points at 9:1 and 10 points at 1:1.
+// sample is the number of calls in a measurement. Four standard deviations are 6 percentage points
+// at 9:1, and 10 at 1:1.
 const sample = 400
 
 const (
@@ -16,7 +16,7 @@ const (
 	onlyOne = "one provider only"
 )
 
-// evenly judges the part of a provider like the other.
+// evenly describes the fraction of a provider that should get half of the calls.
 func evenly(part float64) string {
 	switch {
 	case near(part, 0.5):
@@ -27,12 +27,12 @@ func evenly(part float64) string {
 	return fmt.Sprintf("%.0f %%", 100*part)
 }
 
-// near reports whether a part of the sample is what chance makes of p.
+// near reports whether a measured fraction is within four standard deviations of p.
 func near(part, p float64) bool {
 	return math.Abs(part-p) <= 4*math.Sqrt(p*(1-p)/sample)
 }
 
-// nineToOne judges the part of a provider that should get nine of ten calls.
+// nineToOne describes the fraction of a provider that should get nine of ten calls.
 func nineToOne(part float64) string {
 	switch {
 	case near(part, 0.9):
@@ -45,7 +45,7 @@ func nineToOne(part float64) string {
 	return fmt.Sprintf("partly: %.0f %%", 100*part)
 }
 
-// warmingUp judges the part of a provider that says it has just started.
+// warmingUp describes the fraction of a provider with a recent start time in its record.
 func warmingUp(part float64) string {
 	switch {
 	case part == 0 || part == 1:
@@ -58,7 +58,7 @@ func warmingUp(part float64) string {
 	return fmt.Sprintf("partly: %.0f %%", 100*part)
 }
 
-// leaving judges the part of a provider that should get none.
+// leaving describes the fraction of a provider that should get no calls.
 func leaving(part float64) string {
 	switch {
 	case part == 0:
@@ -69,12 +69,12 @@ func leaving(part float64) string {
 	return fmt.Sprintf("partly: %.0f %%", 100*part)
 }
 
-// leak judges the part of a provider whose colour is registered with share 0.
+// leak describes the fraction of a provider with a colour that has share 0 at stage registered.
 func leak(part float64) string {
 	switch {
 	case part == 0:
 		return "no call"
-	case part <= 0.03: // 1 % is four calls; more than twelve come once in 5000 times
+	case part <= 0.03: // 1 % is four calls; more than twelve occur once in 5000 runs
 		return "1 in 101"
 	}
 	return fmt.Sprintf("%.0f %%", 100*part)

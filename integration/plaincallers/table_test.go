@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-// page is where the tables are.
-const page = "../../docs/callers.md"
+// page is the path of the page with the tables.
+const page = "../../docs/performance.md"
 
-// table is what was measured: cells by row and column.
+// table contains the results by row and column.
 type table struct {
-	name    string // in the page's markers
-	corner  string // titles of what names a row
+	name    string // name in the markers on the page
+	corner  string // headings of the columns that identify a row
 	columns []string
 	rows    []string
 	cells   map[[2]string]string
@@ -35,7 +35,7 @@ func appendNew(list []string, s string) []string {
 	return append(list, s)
 }
 
-// markdown is the table as the page has it.
+// markdown returns the table in the format of the page.
 func (t *table) markdown() string {
 	var b strings.Builder
 	line := func(cells ...string) { b.WriteString("| " + strings.Join(cells, " | ") + " |\n") }
@@ -55,7 +55,7 @@ func (t *table) begin() string { return "<!-- measured: " + t.name + " -->\n" }
 
 const end = "<!-- end -->\n"
 
-// onPage returns the page's text before, of and after the table.
+// onPage returns the table on the page, and the text before and after it.
 func (t *table) onPage(tt *testing.T) (before, text, after string) {
 	tt.Helper()
 	raw, err := os.ReadFile(page)
@@ -70,7 +70,7 @@ func (t *table) onPage(tt *testing.T) (before, text, after string) {
 	return before, text, after
 }
 
-// expected is what the page says of a cell, "" if nothing.
+// expected returns the content of a cell on the page, or "".
 func (t *table) expected(tt *testing.T, row, column string) string {
 	tt.Helper()
 	_, text, _ := t.onPage(tt)
@@ -99,7 +99,7 @@ func cellsOf(line string) []string {
 	return cells
 }
 
-// check compares the table with the page, or writes it there.
+// check compares the table with the page. With -update it writes the page.
 func (t *table) check(tt *testing.T) {
 	tt.Helper()
 	before, text, after := t.onPage(tt)

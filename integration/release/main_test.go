@@ -7,10 +7,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
 func TestMain(m *testing.M) {
 	dubbotest.Main()
-	os.Exit(loopback.Main(m, nacos.Prepare, javacaller.Prepare))
+	os.Exit(loopback.Shared(m, nacos.Prepare, javacaller.Prepare))
 }

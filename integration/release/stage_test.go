@@ -11,8 +11,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/dubbotest"
-	"github.com/bluegreen-go/bluegreen/internal/rulestest"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -24,28 +25,29 @@ const (
 	group      = "DEFAULT_GROUP"
 	rulesGroup = "BG_RELEASE"
 	perColor   = 2
-	// jitter bounds the delay of registry writes.
+	// jitter is the maximum delay of registry writes.
 	jitter = 300 * time.Millisecond
-	// follow is how long after that a caller without the SDK may take to follow.
+	// follow is the additional time in which the calls of callers without the SDK are observed.
 	follow = 3 * time.Second
 )
 
-// stage is two processes per colour, the operator, and those who look on.
+// stage contains two processes of each colour, the operator, and the callers and subscribers.
 type stage struct {
-	t           *testing.T // processes live until it ends, subtests are too short
+	t           *testing.T // owns the processes, because they live longer than a subtest
 	server      *nacos.Server
 	store       *store.Store
 	java        *javacaller.Caller
 	plain       *watcher
 	blue, green [perColor]*dubbotest.Node
 	certified   time.Time
+	hidden      time.Time // from this time on, subscribers must not see blue
 	reopened    time.Time
 
 	mu        sync.Mutex
-	zero, out time.Time // when blue's share was published as 0, and blue as out
+	zero, out time.Time // times of the publishes that set blue's share to 0 and its stage to out
 }
 
-// newStage starts everything and the channel's release.
+// newStage starts all processes and activates the channel.
 func newStage(t *testing.T) *stage {
 	t.Helper()
 	s := &stage{t: t, server: nacos.Shared(t)}
@@ -65,14 +67,14 @@ func newStage(t *testing.T) *stage {
 	if _, err := s.store.Activate(t.Context(), channel, sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the Java caller reaches all processes", func() bool {
+	eventually.True(t, "the Java caller reaches all processes", func() bool {
 		tally, err := s.java.Call(20, 0)
 		return err == nil && tally.Failed() == 0 && len(tally.Replies) == 2*perColor
 	})
 	return s
 }
 
-// openStore makes the operator and the channel.
+// openStore creates the operator's store and the channel.
 func (s *stage) openStore(t *testing.T) {
 	t.Helper()
 	n := rulestest.Open(t, s.server.Addr(), rulesGroup)
@@ -87,7 +89,7 @@ func (s *stage) openStore(t *testing.T) {
 	}
 }
 
-// on remembers when blue's share was published as 0, and when blue was as out.
+// on records the times at which blue's share became 0 and its stage became out.
 func (s *stage) on(t *testing.T) func(store.Event) {
 	began := time.Now()
 	return func(e store.Event) {
@@ -103,7 +105,7 @@ func (s *stage) on(t *testing.T) func(store.Event) {
 	}
 }
 
-// mark keeps the time since which something holds.
+// mark sets the time since which a condition is true.
 func mark(since *time.Time, holds bool) {
 	switch {
 	case !holds:
@@ -127,16 +129,15 @@ func (s *stage) start(color sdk.Color, port int, version string) *dubbotest.Node
 	})
 }
 
-// share publishes a share and waits as long as a caller without the SDK may take.
+// share publishes a share and waits until the processes have converged.
 func (s *stage) share(t *testing.T, share sdk.PerColor[int]) {
 	t.Helper()
 	if _, err := s.store.Share(t.Context(), channel, share); err != nil {
 		t.Fatal(err)
 	}
-	<-time.After(follow)
 }
 
-// call makes n Java calls and returns how many blue served.
+// call makes n Java calls and returns the number of answers from blue.
 func (s *stage) call(t *testing.T, n int) (blue int) {
 	t.Helper()
 	tally, err := s.java.Call(n, 0)
@@ -154,7 +155,7 @@ func (s *stage) call(t *testing.T, n int) (blue int) {
 	return blue
 }
 
-// origin takes a reply apart: service/colour/port/version.
+// origin returns the colour and version in a reply, which has the form service/colour/port/version.
 func origin(reply string) (color, version string) {
 	parts := strings.Split(reply, "/")
 	if len(parts) != 4 {
@@ -172,7 +173,7 @@ func (s *stage) stats(t *testing.T) javacaller.Tally {
 	return stats
 }
 
-// lastCall is when the load's last call was served by a version of blue.
+// lastCall returns the time of the last call in the load that a version of blue has answered.
 func (s *stage) lastCall(t *testing.T, version string) (last time.Time) {
 	t.Helper()
 	for text, c := range s.stats(t).Replies {
@@ -186,11 +187,11 @@ func (s *stage) lastCall(t *testing.T, version string) (last time.Time) {
 	return last
 }
 
-// listedDisabled waits until Nacos has the records of both blue processes, which
-// are disabled.
+// listedDisabled waits until Nacos contains the records of both blue processes, and checks that
+// they are disabled.
 func (s *stage) listedDisabled(t *testing.T) {
 	t.Helper()
-	eventually(t, "Nacos lists both blue processes", func() bool {
+	eventually.True(t, "Nacos lists both blue processes", func() bool {
 		list, err := s.server.AdminList(t.Context(), group, registered)
 		if err != nil {
 			t.Fatal(err)
@@ -209,8 +210,8 @@ func (s *stage) listedDisabled(t *testing.T) {
 	})
 }
 
-// shown names the lists that showed anything but green in a span of time: the one
-// in force at its begin, and those that came.
+// shown returns the lists that contained other instances than green ones between two times: the
+// list that was valid at the start, and the lists that were received later.
 func (s *stage) shown(from, to time.Time) (found []string) {
 	green := map[int]bool{}
 	for _, n := range s.green {
@@ -224,22 +225,10 @@ func (s *stage) shown(from, to time.Time) (found []string) {
 			}
 			for _, port := range l.ports {
 				if !green[port] {
-					found = append(found, w.name+" "+strconv.Itoa(port)+fmt.Sprintf(" %.2f s after the certificate", l.at.Sub(from).Seconds()))
+					found = append(found, w.name+" "+strconv.Itoa(port)+fmt.Sprintf(" %.2f s after it was hidden", l.at.Sub(from).Seconds()))
 				}
 			}
 		}
 	}
 	return found
-}
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	const limit = 2 * time.Minute
-	deadline := time.Now().Add(limit)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", limit, what)
-		}
-		<-time.After(50 * time.Millisecond)
-	}
 }

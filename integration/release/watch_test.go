@@ -5,27 +5,26 @@ import (
 	"testing"
 	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/clients"
-	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
 )
 
-// view is what a subscriber was shown, oldest first.
+// view contains the lists that a subscriber has received, oldest first.
 type view struct {
 	name  string
 	lists []list
 }
 
-// list is one pushed list.
+// list is one received list.
 type list struct {
 	at    time.Time
 	ports []int
 }
 
-// ports is the list that was in force at a time.
+// ports returns the list that was valid at a time.
 func (v view) ports(at time.Time) (ports []int) {
 	for _, l := range v.lists {
 		if !l.at.After(at) {
@@ -35,8 +34,8 @@ func (v view) ports(at time.Time) (ports []int) {
 	return ports
 }
 
-// watchers returns what the plain nacos-sdk-go subscriber and the Java one were
-// shown so far.
+// watchers returns the lists that the plain nacos-sdk-go subscriber and the Java subscriber have
+// received so far.
 func (s *stage) watchers() []view {
 	java := view{name: "Java"}
 	for _, p := range s.java.Pushes(registered, group) {
@@ -49,7 +48,7 @@ func (s *stage) watchers() []view {
 	return []view{s.plain.view(), java}
 }
 
-// watcher is a plain nacos-sdk-go subscriber that remembers every list it was given.
+// watcher is a plain subscriber of nacos-sdk-go that stores all received lists.
 type watcher struct {
 	mu    sync.Mutex
 	lists []list
@@ -57,24 +56,13 @@ type watcher struct {
 
 func watchPlainly(t *testing.T, server *nacos.Server) *watcher {
 	t.Helper()
-	client, err := clients.NewNamingClient(vo.NacosClientParam{
-		ServerConfigs: []constant.ServerConfig{*constant.NewServerConfig(server.Host(), uint64(server.Port()))},
-		ClientConfig: constant.NewClientConfig(constant.WithTimeoutMs(5000), constant.WithNotLoadCacheAtStart(true),
-			constant.WithUpdateCacheWhenEmpty(true), constant.WithCacheDir(t.TempDir()), constant.WithLogDir(t.TempDir()), constant.WithLogLevel("error")),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.CloseClient)
+	client := namingtest.Open(t, server.Host(), uint64(server.Port()))
 	w := &watcher{}
-	err = client.Subscribe(&vo.SubscribeParam{ServiceName: registered, GroupName: group, SubscribeCallback: w.on})
-	if err != nil {
-		t.Fatal(err)
-	}
+	namingtest.Subscribe(t, client, &vo.SubscribeParam{ServiceName: registered, GroupName: group, SubscribeCallback: w.on})
 	return w
 }
 
-// on takes a list; nacos-sdk-go calls an empty one an error.
+// on stores a list. nacos-sdk-go reports an empty list as an error.
 func (w *watcher) on(instances []model.Instance, _ error) {
 	l := list{at: time.Now()}
 	for _, i := range instances {

@@ -9,9 +9,11 @@ import (
 	"io"
 	"net"
 	"strconv"
+
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// Requests of RocketMQ's remoting protocol, which the client library keeps to itself.
+// Request codes of RocketMQ's remoting protocol. The client library does not export them.
 const (
 	codeCreateTopic = 17
 	codeRoute       = 105
@@ -21,24 +23,24 @@ const (
 // readAndWrite is the permission of an ordinary topic.
 const readAndWrite = "6"
 
-// CreateTopic creates a topic at the broker, or changes how many queues it has;
-// queues are added at run time that way. The name server knows it when it returns.
+// CreateTopic creates a topic at the broker, or changes the number of its queues, also while the
+// topic is in use. It returns when the name server knows the topic.
 func (s *Server) CreateTopic(ctx context.Context, topic string, queues int) error {
 	n := strconv.Itoa(queues)
 	fields := map[string]string{
 		"topic": topic, "defaultTopic": "TBW102", "readQueueNums": n, "writeQueueNums": n, "perm": readAndWrite,
 		"topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false",
 	}
-	if err := call(ctx, s.broker.Addr(), codeCreateTopic, fields, nil); err != nil {
+	if err := s.call(ctx, s.broker.Addr(), codeCreateTopic, fields, nil); err != nil {
 		return fmt.Errorf("rocketmq: create topic %q: %w", topic, err)
 	}
 	return s.awaitRoute(ctx, topic)
 }
 
-// CreateGroup creates a consumer group at the broker, with the settings that a group
-// gets that its first member creates, and the topic of its retries. Without that
-// topic, which comes with the first member otherwise, a consumer of the client
-// library asks for retries only after its next rebalance, up to 20 seconds later.
+// CreateGroup creates a consumer group at the broker and the topic for its retries. The group has
+// the same settings as one that its first member creates. Without this call, the retry topic is
+// created with the first member, and a consumer of the client library receives retries only after
+// its next rebalance, up to 20 seconds later.
 func (s *Server) CreateGroup(ctx context.Context, group string) error {
 	body, err := json.Marshal(map[string]any{
 		"groupName": group, "consumeEnable": true, "consumeFromMinEnable": true, "consumeBroadcastEnable": true,
@@ -48,13 +50,13 @@ func (s *Server) CreateGroup(ctx context.Context, group string) error {
 	if err != nil {
 		return fmt.Errorf("rocketmq: create group %q: %w", group, err)
 	}
-	if err := call(ctx, s.broker.Addr(), codeCreateGroup, nil, body); err != nil {
+	if err := s.call(ctx, s.broker.Addr(), codeCreateGroup, nil, body); err != nil {
 		return fmt.Errorf("rocketmq: create group %q: %w", group, err)
 	}
 	return s.CreateTopic(ctx, "%RETRY%"+group, 1)
 }
 
-// command is the head of a request or an answer on the wire.
+// command is the header of a request or an answer.
 type command struct {
 	Code     int               `json:"code"`
 	Language string            `json:"language"`
@@ -65,11 +67,23 @@ type command struct {
 	Fields   map[string]string `json:"extFields,omitempty"`
 }
 
-// maxAnswer is far more than any answer to these requests has.
+// maxAnswer is much larger than any answer to these requests.
 const maxAnswer = 1 << 20
 
-// call sends one request on a connection of its own. An answer other than success is
-// an error.
+// call sends one request. If the broker requires a login, it uses the account of the first user.
+func (s *Server) call(ctx context.Context, addr string, code int, fields map[string]string, body []byte) error {
+	admin := s.opts.Admin
+	if admin.AccessKey == "" {
+		return call(ctx, addr, code, fields, body)
+	}
+	client := remoting.NewClient(remoting.Options{Credentials: remoting.Credentials{AccessKey: admin.AccessKey, SecretKey: admin.SecretKey}})
+	defer client.Close()
+	_, err := client.Call(ctx, addr, code, fields, body)
+	return err
+}
+
+// call sends one request on a new connection. It returns an error if the answer does not report
+// success.
 func call(ctx context.Context, addr string, code int, fields map[string]string, body []byte) error {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 	if err != nil {

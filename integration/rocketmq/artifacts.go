@@ -20,8 +20,8 @@ func bundle() javabundle.Bundle {
 	return javabundle.Bundle{Name: "rocketmq-" + Version, POM: pom, Sums: sums}
 }
 
-// Prepare resolves and checks the artifacts of both programs (about 85 MB, once
-// per machine), so that a later Start needs no network. Pass it to loopback.Main.
+// Prepare downloads and checks the artifacts of both programs (about 85 MB, once per machine), so
+// that a later Start needs no network. Pass it to loopback.Main.
 func Prepare(ctx context.Context) error {
 	_, err := bundle().Resolve(ctx)
 	return err

@@ -1,20 +1,20 @@
 package rocketmq
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/integration/internal/ports"
 )
 
-// writeNames writes the name server's configuration.
+// writeNames writes the configuration of the name server.
 func (s *Server) writeNames() error {
 	return s.names.write(map[string]string{
 		"listenPort":  strconv.Itoa(s.names.port),
@@ -22,8 +22,8 @@ func (s *Server) writeNames() error {
 	})
 }
 
-// writeBroker writes the broker's configuration. It changes where things are and how
-// much room they take, and nothing that clients could tell.
+// writeBroker writes the configuration of the broker. It changes only paths and sizes, which
+// clients cannot notice.
 func (s *Server) writeBroker() error {
 	levels, err := delayLevels(s.opts.DelayLevels)
 	if err != nil {
@@ -41,26 +41,49 @@ func (s *Server) writeBroker() error {
 		"namesrvAddr":                 s.names.Addr(),
 		"autoCreateTopicEnable":       strconv.FormatBool(!s.opts.NoAutoTopics),
 		"autoCreateSubscriptionGroup": strconv.FormatBool(!s.opts.NoAutoGroups),
-		// The shortest that it accepts: a name server that was away knows nothing until then.
+		// The minimum that the broker accepts. A restarted name server has no data until the next
+		// registration.
 		"registerNameServerPeriod": "10000",
-		"storePathRootDir":         store,
-		"storePathCommitLog":       filepath.Join(store, "commitlog"),
-		"mapedFileSizeCommitLog":   strconv.Itoa(16 << 20),
+		// Each flush of the timer compares 40 MB and needs a second of CPU time.
+		"timerFlushIntervalMs":   "10000",
+		"storePathRootDir":       store,
+		"storePathCommitLog":     filepath.Join(store, "commitlog"),
+		"mapedFileSizeCommitLog": strconv.Itoa(16 << 20),
 		"mapedFileSizeConsumeQueue": strconv.Itoa(
-			20 * 15_000), // a whole number of entries of 20 bytes
+			20 * 15_000), // must be a multiple of 20 bytes, the size of an entry
 		"maxIndexNum":    "100000",
 		"maxHashSlotNum": "20000",
-		// Tests must not fail because the machine's disk is rather full.
+		// Tests must not fail because the disk of the machine is nearly full.
 		"diskMaxUsedSpaceRatio": "99",
 	}
 	if levels != "" {
 		properties["messageDelayLevel"] = levels
 	}
+	maps.Copy(properties, s.accessControl())
 	maps.Copy(properties, s.opts.Properties)
 	return s.broker.write(properties)
 }
 
-// writeProxy writes the configuration of the proxy in the broker's process.
+// accessControl returns the settings that enable ACL 2.0.
+func (s *Server) accessControl() map[string]string {
+	admin := s.opts.Admin
+	if admin.AccessKey == "" {
+		return nil
+	}
+	const auth = "org.apache.rocketmq.auth."
+	return map[string]string{
+		"authenticationEnabled":                "true",
+		"authenticationProvider":               auth + "authentication.provider.DefaultAuthenticationProvider",
+		"authenticationMetadataProvider":       auth + "authentication.provider.LocalAuthenticationMetadataProvider",
+		"initAuthenticationUser":               fmt.Sprintf(`{"username":%q,"password":%q}`, admin.AccessKey, admin.SecretKey),
+		"innerClientAuthenticationCredentials": fmt.Sprintf(`{"accessKey":%q,"secretKey":%q}`, admin.AccessKey, admin.SecretKey),
+		"authorizationEnabled":                 "true",
+		"authorizationProvider":                auth + "authorization.provider.DefaultAuthorizationProvider",
+		"authorizationMetadataProvider":        auth + "authorization.provider.LocalAuthorizationMetadataProvider",
+	}
+}
+
+// writeProxy writes the configuration of the proxy, which runs in the process of the broker.
 func (s *Server) writeProxy() error {
 	if s.proxy == 0 {
 		return nil
@@ -68,6 +91,7 @@ func (s *Server) writeProxy() error {
 	text, err := json.Marshal(map[string]any{
 		"rocketMQClusterName": ClusterName, "namesrvAddr": s.names.Addr(), "localServeAddr": host, "remotingAccessAddr": host,
 		"grpcServerPort": s.proxy, "remotingListenPort": s.proxy - 1,
+		"tlsTestModeEnable": false, "tlsCertPath": s.certFile(), "tlsKeyPath": s.keyFile(),
 	})
 	if err != nil {
 		return err
@@ -77,7 +101,7 @@ func (s *Server) writeProxy() error {
 
 func (s *Server) proxyFile() string { return filepath.Join(s.broker.home(), "rmq-proxy.json") }
 
-// delayLevels writes levels as the broker reads them.
+// delayLevels returns the levels in the format of the broker.
 func delayLevels(levels []time.Duration) (string, error) {
 	var words []string
 	for i, level := range levels {
@@ -89,7 +113,7 @@ func delayLevels(levels []time.Duration) (string, error) {
 	return strings.Join(words, " "), nil
 }
 
-// write creates the part's folders and its configuration file.
+// write creates the directories and the configuration file of the part.
 func (p *Part) write(properties map[string]string) error {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
@@ -103,7 +127,8 @@ func (p *Part) write(properties map[string]string) error {
 
 func (p *Part) configFile() string { return filepath.Join(p.home(), p.folder+".conf") }
 
-// javaArgs start the part. Everything that it writes goes below its own folder.
+// javaArgs returns the arguments that start the part. The part writes all its files below its own
+// directory.
 func (p *Part) javaArgs() []string {
 	args := []string{
 		"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:MaxMetaspaceSize=128m",
@@ -111,6 +136,7 @@ func (p *Part) javaArgs() []string {
 		"-Djava.io.tmpdir=" + filepath.Join(p.home(), "tmp"),
 		"-Duser.home=" + p.home(),
 		"-Drocketmq.client.logRoot=" + filepath.Join(p.home(), "logs"),
+		"-Dtls.test.mode.enable=false", "-Dtls.server.certPath=" + p.server.certFile(), "-Dtls.server.keyPath=" + p.server.keyFile(),
 	}
 	for _, pkg := range []string{"java.lang", "java.nio", "sun.nio.ch", "jdk.internal.ref"} {
 		args = append(args, "--add-opens", "java.base/"+pkg+"=ALL-UNNAMED", "--add-exports", "java.base/"+pkg+"=ALL-UNNAMED")
@@ -129,52 +155,20 @@ func (p *Part) javaArgs() []string {
 	return slices.Concat(heap, args, []string{"-cp", p.server.files.ClassPath(), main}, options)
 }
 
-// ports are the one that a part is known by and others relative to it.
-type ports struct {
-	usual int
-	also  []int
-}
-
+// The ports of the parts. The broker needs an additional port for some clients and one for
+// replicas, the proxy one for the remoting protocol.
 var (
-	namePorts   = ports{usual: 9876}
-	brokerPorts = ports{usual: 10911, also: []int{-2, 1}}
-	proxyPorts  = ports{usual: 8081, also: []int{-1}}
+	namePorts   = ports.Block{Usual: 9876}
+	brokerPorts = ports.Block{Usual: 10911, Also: []int{-2, 1}}
+	proxyPorts  = ports.Block{Usual: 8081, Also: []int{-1}}
 )
 
-// find returns a port that is free with the others. A wanted port is taken or
-// refused; without one it is the usual, else any.
-func (p ports) find(want int) (int, error) {
-	first := cmp.Or(want, p.usual)
-	if p.free(first) {
-		return first, nil
+// claim reserves a port for the server until Stop.
+func (s *Server) claim(b ports.Block, want int) (int, error) {
+	port, held, err := b.Claim(want)
+	if err != nil {
+		return 0, fmt.Errorf("rocketmq: %w", err)
 	}
-	if want != 0 {
-		return 0, fmt.Errorf("rocketmq: port %d, or one that goes with it, is not free", want)
-	}
-	for range 100 {
-		l, err := net.Listen("tcp4", ":0")
-		if err != nil {
-			return 0, fmt.Errorf("rocketmq: %w", err)
-		}
-		port := l.Addr().(*net.TCPAddr).Port
-		_ = l.Close()
-		if p.free(port) {
-			return port, nil
-		}
-	}
-	return 0, fmt.Errorf("rocketmq: no free ports found")
-}
-
-func (p ports) free(port int) bool {
-	for _, offset := range append([]int{0}, p.also...) {
-		if n := port + offset; n < 1 || n > 65535 {
-			return false
-		}
-		l, err := net.Listen("tcp4", fmt.Sprintf(":%d", port+offset))
-		if err != nil {
-			return false
-		}
-		_ = l.Close()
-	}
-	return true
+	s.claims = append(s.claims, held)
+	return port, nil
 }

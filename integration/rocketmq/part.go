@@ -14,45 +14,45 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/proc"
 )
 
-// host is where both programs listen.
+// host is the address on which both programs listen.
 const host = "127.0.0.1"
 
-// What the programs print when they have started.
+// Lines that the programs print when they have started.
 const (
 	startedLine      = "boot success"
-	startedProxyLine = "rocketmq-proxy startup successfully" // the last of a broker that has one
+	startedProxyLine = "rocketmq-proxy startup successfully" // the last line of a broker with a proxy
 )
 
-// logbackNoise is in each line that tells how logging is set up: about 200 at a start.
+// logbackNoise is part of each line about the configuration of logging. There are about 200 such
+// lines at a start.
 const logbackNoise = "|-INFO in "
 
 // stopGrace is how long a program may take to stop before it is killed.
 const stopGrace = 30 * time.Second
 
-// Part is one of the two programs: the name server or the broker. Its methods may
-// be called concurrently; Start, Stop, Restart and Kill of one part wait for each
-// other.
+// Part is one of the two programs: the name server or the broker. Its methods may be called
+// concurrently. Start, Stop, Restart and Kill of the same part wait for each other.
 type Part struct {
 	server *Server
-	name   string // for people
-	folder string // below the server's home
+	name   string // for messages
+	folder string // below the server's home directory
 	port   int
 
-	mu      sync.Mutex // serialises Start, Stop, Restart and Kill
+	mu      sync.Mutex // serializes Start, Stop, Restart and Kill
 	closed  bool
 	current sync.RWMutex // guards process
 	process *proc.Process
 }
 
-func newPart(s *Server, name, folder string, port int) *Part {
-	return &Part{server: s, name: name, folder: folder, port: port}
+func newPart(s *Server, name, folder string) *Part {
+	return &Part{server: s, name: name, folder: folder}
 }
 
-// Addr is where the part listens, such as "127.0.0.1:10911". It never changes.
+// Addr returns the address of the part, such as "127.0.0.1:10911". It never changes.
 func (p *Part) Addr() string { return net.JoinHostPort(host, strconv.Itoa(p.port)) }
 
-// Done is closed when the present process has ended, for whatever reason, and before
-// the first one. Start and Restart bring a new process, and a new channel.
+// Done returns a channel that is closed when the current process has ended for any reason, or if
+// there was none yet. Start and Restart start a new process with a new channel.
 func (p *Part) Done() <-chan struct{} {
 	if now := p.now(); now != nil {
 		return now.Done()
@@ -62,7 +62,7 @@ func (p *Part) Done() <-chan struct{} {
 	return ended
 }
 
-// PID is the present process's id, that of the last one after its end.
+// PID returns the ID of the current process, or of the last one after its end.
 func (p *Part) PID() int {
 	if now := p.now(); now != nil {
 		return now.PID()
@@ -70,7 +70,7 @@ func (p *Part) PID() int {
 	return 0
 }
 
-// Running tells whether there is a process.
+// Running reports whether the part has a running process.
 func (p *Part) Running() bool {
 	select {
 	case <-p.Done():
@@ -80,18 +80,17 @@ func (p *Part) Running() bool {
 	}
 }
 
-// Start starts the part with the data that it had before, unless it runs already.
-// If the other part runs it returns when messages come through, else when the part
-// says that it has started. A name server that was away knows nothing until the
-// broker tells it, which it does every 10 seconds.
+// Start starts the part with its existing data if it is not running. If the other part is running,
+// it returns when messages are delivered. Otherwise it returns when the part reports that it has
+// started. A restarted name server has no data until the broker registers again, which happens
+// every 10 seconds.
 func (p *Part) Start(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.start(ctx)
 }
 
-// Stop asks the part to end and waits for that. Its data and its port stay for
-// Start.
+// Stop stops the part and waits for its end. Its data and its port remain for Start.
 func (p *Part) Stop() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -100,7 +99,7 @@ func (p *Part) Stop() {
 	}
 }
 
-// Kill ends the part at once, as a crash does. Its data and its port stay for Start.
+// Kill kills the part, like a crash. Its data and its port remain for Start.
 func (p *Part) Kill() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -109,7 +108,7 @@ func (p *Part) Kill() {
 	}
 }
 
-// Restart stops the part, unless it is dead already, and starts it again.
+// Restart stops the part if it is running, and starts it again.
 func (p *Part) Restart(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -119,7 +118,7 @@ func (p *Part) Restart(ctx context.Context) error {
 	return p.start(ctx)
 }
 
-// Logs returns the last lines of what the part printed and of its log.
+// Logs returns the last lines of the part's output and of its log.
 func (p *Part) Logs(lines int) string {
 	var text strings.Builder
 	text.WriteString(p.name + ", stdout:\n")
@@ -133,11 +132,11 @@ func (p *Part) Logs(lines int) string {
 	return text.String() + "\n" + tailOf(p.logFile(), lines)
 }
 
-// home is the part's own folder.
+// home returns the directory of the part.
 func (p *Part) home() string { return filepath.Join(p.server.home, p.folder) }
 
-// logFile is where the part logs. On the class path that both have in common, the
-// name server finds the broker's settings of logging, and has no file of its own there.
+// logFile returns the path of the part's log. Both parts use the same class path, so the name
+// server uses the logging configuration of the broker, which has no separate file for it.
 func (p *Part) logFile() string {
 	name := "broker.log"
 	if p == p.server.names {
@@ -146,7 +145,7 @@ func (p *Part) logFile() string {
 	return filepath.Join(p.home(), "logs", "rocketmqlogs", name)
 }
 
-// close ends the part for good.
+// close ends the part permanently.
 func (p *Part) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -156,7 +155,7 @@ func (p *Part) close() {
 	}
 }
 
-// hasProxy reports whether the part's process is a proxy as well.
+// hasProxy reports whether the process of the part also contains the proxy.
 func (p *Part) hasProxy() bool { return p == p.server.broker && p.server.proxy != 0 }
 
 func (p *Part) now() *proc.Process {
@@ -172,6 +171,9 @@ func (p *Part) start(ctx context.Context) error {
 	}
 	if p.Running() {
 		return nil
+	}
+	if p.server.files == nil {
+		return errors.New("rocketmq: start of the " + p.name + " of a server that other tests use as well; take RunT")
 	}
 	ctx, cancel := context.WithTimeout(ctx, p.server.opts.StartTimeout)
 	defer cancel()

@@ -13,22 +13,22 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/producer"
 )
 
-// probeName is the topic and the group of the readiness probe.
+// probeName is the name of the topic and of the group of the readiness probe.
 const probeName = "bluegreen-readiness"
 
 const (
-	// askEvery is how often something is asked that is not so yet.
+	// askEvery is the interval between two checks of a condition.
 	askEvery = 100 * time.Millisecond
-	// sendEvery is how often the probe sends while it waits for a message.
+	// sendEvery is the interval between two messages of the probe.
 	sendEvery = time.Second
-	// probeLimit is how long one consumer is waited for before it is given up for another.
+	// probeLimit is how long the probe waits for a consumer before it tries another one.
 	probeLimit = 45 * time.Second
 )
 
-// awaitMessage returns when a message went through the broker to a push consumer.
+// awaitMessage waits until the broker has delivered a message to a push consumer.
 func (s *Server) awaitMessage(ctx context.Context) error {
-	// The route of this topic comes only with all the others: a topic that is created
-	// meanwhile says nothing of them.
+	// The broker registers this topic together with all others. A topic that is created in the
+	// meantime would not prove that the others are registered.
 	if err := s.awaitRoute(ctx, BrokerName); err != nil {
 		return err
 	}
@@ -45,10 +45,10 @@ func (s *Server) awaitMessage(ctx context.Context) error {
 	})
 }
 
-// awaitRoute returns when the name server knows where a topic is.
+// awaitRoute waits until the name server knows the route of a topic.
 func (s *Server) awaitRoute(ctx context.Context, topic string) error {
 	err := again(ctx, func() error {
-		return call(ctx, s.names.Addr(), codeRoute, map[string]string{"topic": topic}, nil)
+		return s.call(ctx, s.names.Addr(), codeRoute, map[string]string{"topic": topic}, nil)
 	})
 	if err != nil {
 		return fmt.Errorf("rocketmq: no route of %q: %w", topic, err)
@@ -56,7 +56,7 @@ func (s *Server) awaitRoute(ctx context.Context, topic string) error {
 	return nil
 }
 
-// again calls f until it returns no error.
+// again repeats f until it returns no error.
 func again(ctx context.Context, f func() error) error {
 	tick := time.NewTicker(askEvery)
 	defer tick.Stop()
@@ -73,18 +73,18 @@ func again(ctx context.Context, f func() error) error {
 	}
 }
 
-// probe sends messages until a push consumer has got one of them.
+// probe sends messages until a push consumer has received one of them.
 func (s *Server) probe(ctx context.Context) error {
 	resolver := primitive.NewPassthroughResolver([]string{s.names.Addr()})
 	id := fmt.Sprintf("%s-%08x", probeName, rand.Uint32())
 	came := make(chan struct{}, 1)
-	stop, err := probeConsumer(resolver, id, came)
+	stop, err := probeConsumer(resolver, s.opts.Admin, id, came)
 	if err != nil {
 		return err
 	}
 	defer stop()
 	p, err := client.NewProducer(producer.WithNsResolver(resolver), producer.WithGroupName(probeName),
-		producer.WithInstanceName(id+"-p"), producer.WithRetry(0))
+		producer.WithInstanceName(id+"-p"), producer.WithRetry(0), producer.WithCredentials(s.opts.Admin))
 	if err != nil {
 		return err
 	}
@@ -106,11 +106,11 @@ func (s *Server) probe(ctx context.Context) error {
 	}
 }
 
-// probeConsumer starts a push consumer that signals messages with this body.
-func probeConsumer(resolver primitive.NsResolver, body string, came chan<- struct{}) (stop func(), err error) {
+// probeConsumer starts a push consumer that signals each message with the given body.
+func probeConsumer(resolver primitive.NsResolver, user primitive.Credentials, body string, came chan<- struct{}) (stop func(), err error) {
 	c, err := client.NewPushConsumer(consumer.WithNsResolver(resolver), consumer.WithGroupName(probeName),
 		consumer.WithInstance(body+"-c"), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset),
-		consumer.WithConsumeTimeout(time.Minute))
+		consumer.WithConsumeTimeout(time.Minute), consumer.WithCredentials(user))
 	if err != nil {
 		return nil, err
 	}

@@ -1,8 +1,7 @@
-// Package rocketmq starts and stops a real RocketMQ for tests: one name server
-// and one broker on loopback, from artifacts whose versions and checksums are
-// pinned.
+// Package rocketmq starts and stops a real RocketMQ for tests. It consists of one name server and
+// one broker on the loopback interface, from artifacts with fixed versions and checksums.
 //
-// In a test, Shared gives one server per test binary and RunT one of its own:
+// In a test, Shared returns one server for each test binary, and RunT starts a separate one:
 //
 //	func TestMain(m *testing.M) { os.Exit(loopback.Main(m, rocketmq.Prepare)) }
 //
@@ -11,10 +10,9 @@
 //		…
 //	}
 //
-// Starting takes about ten seconds, and 400 MB of memory for both programs. The
-// broker's port for replicas (one above its own) listens on all interfaces,
-// RocketMQ offers no other way; loopback.Main gives a network where that is
-// nobody else.
+// The start takes about ten seconds, and 400 MB of memory for both programs. The broker's port for
+// replicas (one above its main port) listens on all interfaces, because RocketMQ has no setting for
+// it. In the private network of loopback.Main, it is not reachable from outside.
 package rocketmq
 
 import (
@@ -29,47 +27,49 @@ import (
 	"strings"
 	"time"
 
+	"github.com/apache/rocketmq-client-go/v2/primitive"
+
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 )
 
-// BrokerName and ClusterName are what routes say. They are those of the devstack.
+// BrokerName and ClusterName are the names in routes. The devstack uses the same names.
 const (
 	BrokerName  = "broker-a"
 	ClusterName = "DefaultCluster"
 )
 
-// Options say how a server runs. With the zero value the broker behaves as it does
-// by default, which includes that topics and consumer groups are created when they
-// are first used.
+// Options configures a server. With the zero value, the broker has its default behaviour: it
+// creates topics and consumer groups when they are first used.
 type Options struct {
-	// NamePort is the name server's port: 9876 by default, or another when that is
-	// taken.
+	// NamePort is the port of the name server. The default is 9876, or another port if this one is
+	// in use.
 	NamePort int
-	// BrokerPort is the broker's port: 10911 by default, or another when one of its
-	// three is taken. Two below it the broker serves some clients apart, one above it
-	// its replicas.
+	// BrokerPort is the main port of the broker. The default is 10911, or another port if one of
+	// the broker's three ports is in use. The port two below it serves some clients separately, and
+	// the port above it serves replicas.
 	BrokerPort int
-	// HeapMB is the size of the broker's Java heap in megabytes, 256 by default; the
-	// name server's is 64.
+	// HeapMB is the size of the broker's Java heap in megabytes. The default is 256. The heap of
+	// the name server has 64 MB.
 	HeapMB int
-	// NoAutoTopics refuses messages to topics that nobody created.
+	// NoAutoTopics makes the broker refuse messages to topics that do not exist.
 	NoAutoTopics bool
-	// NoAutoGroups makes the broker ignore, in silence, consumer groups that nobody
-	// created.
+	// NoAutoGroups makes the broker ignore consumer groups that do not exist, without an error.
 	NoAutoGroups bool
-	// DelayLevels, when there are any, take the place of the broker's 18 levels, from
-	// level 1 on, in whole seconds: messages are delayed by them, and a retry waits for
-	// level 3 at first and then for one more each time.
+	// DelayLevels, if set, replace the broker's 18 delay levels, from level 1 on, in whole seconds.
+	// The first retry of a message uses level 3, and each further retry the next level.
 	DelayLevels []time.Duration
-	// Proxy runs a proxy, which clients of the gRPC protocol talk to, in one process with
-	// the broker, as RocketMQ's local mode does: see Server.Proxy.
+	// Proxy adds a proxy for clients of the gRPC protocol to the process of the broker, like
+	// RocketMQ's local mode; see Server.Proxy.
 	Proxy bool
-	// Properties are added to the broker's configuration; they win.
+	// Admin, if set, makes the broker require credentials and check permissions (ACL 2.0). It is
+	// the first user and has all permissions.
+	Admin primitive.Credentials
+	// Properties are added to the broker's configuration. They have priority over other settings.
 	Properties map[string]string
-	// Output, when set, receives everything that the two programs print.
+	// Output, if set, receives the output of both programs.
 	Output io.Writer
-	// StartTimeout bounds each start, 5 minutes by default: ten seconds are normal, but
-	// a machine busy with other tests is slow.
+	// StartTimeout is the time limit of each start. The default is 10 minutes: ten seconds are
+	// normal, but a machine with other tests is slow.
 	StartTimeout time.Duration
 }
 
@@ -80,17 +80,17 @@ type Server struct {
 	files  *javabundle.Resolved
 	names  *Part
 	broker *Part
-	proxy  int // port for gRPC; 0: none
+	proxy  int // gRPC port; 0 without a proxy
+	claims []io.Closer
 }
 
-// Start starts a name server and a broker and returns when they serve: a message
-// that rocketmq-client-go sent came back to its push consumer. Stop must be called
-// at the end. What it used for that stays: the topic and the group named
-// bluegreen-readiness, and the goroutines that the client library leaves behind for
-// each consumer.
+// Start starts a name server and a broker and returns when they serve. This means that a push
+// consumer of rocketmq-client-go has received a message. Stop must be called at the end. The check
+// leaves the topic and the group bluegreen-readiness behind, and the goroutines that the client
+// library does not end for each consumer.
 //
-// An error that says that this machine lacks Java or Maven is a
-// *javabundle.MissingError; RunT and Shared turn it into a skipped test.
+// If this machine lacks Java or Maven, the error is a *javabundle.MissingError. RunT and Shared
+// then skip the test.
 func Start(ctx context.Context, opts Options) (*Server, error) {
 	s, err := prepare(ctx, opts)
 	if err != nil {
@@ -105,23 +105,15 @@ func Start(ctx context.Context, opts Options) (*Server, error) {
 	return s, nil
 }
 
-// prepare makes a server's home.
+// prepare creates the home directory of a server.
 func prepare(ctx context.Context, opts Options) (*Server, error) {
 	if opts.HeapMB == 0 {
 		opts.HeapMB = 256
 	}
 	if opts.StartTimeout == 0 {
-		opts.StartTimeout = 5 * time.Minute
+		opts.StartTimeout = 10 * time.Minute
 	}
 	files, err := bundle().Resolve(ctx)
-	if err != nil {
-		return nil, err
-	}
-	namePort, err := namePorts.find(opts.NamePort)
-	if err != nil {
-		return nil, err
-	}
-	brokerPort, err := brokerPorts.find(opts.BrokerPort)
 	if err != nil {
 		return nil, err
 	}
@@ -129,31 +121,47 @@ func prepare(ctx context.Context, opts Options) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("rocketmq: %w", err)
 	}
-	s := &Server{opts: opts, home: home, files: files}
-	s.names = newPart(s, "name server", "namesrv", namePort)
-	s.broker = newPart(s, "broker", "broker", brokerPort)
-	if opts.Proxy {
-		if s.proxy, err = proxyPorts.find(0); err != nil {
-			s.Stop()
-			return nil, err
-		}
+	s := newServer(home)
+	s.opts, s.files = opts, files
+	if err := s.claimPorts(); err != nil {
+		s.Stop()
+		return nil, err
 	}
-	if err := errors.Join(s.writeNames(), s.writeBroker(), s.writeProxy()); err != nil {
+	if err := errors.Join(s.writeNames(), s.writeBroker(), s.writeProxy(), s.writeCertificate()); err != nil {
 		s.Stop()
 		return nil, fmt.Errorf("rocketmq: %w", err)
 	}
 	return s, nil
 }
 
-// NameServer is the part that clients ask for routes; its address is the one that
-// they are given.
+// newServer returns a server without ports.
+func newServer(home string) *Server {
+	s := &Server{home: home}
+	s.names, s.broker = newPart(s, "name server", "namesrv"), newPart(s, "broker", "broker")
+	return s
+}
+
+func (s *Server) claimPorts() (err error) {
+	if s.names.port, err = s.claim(namePorts, s.opts.NamePort); err != nil {
+		return err
+	}
+	if s.broker.port, err = s.claim(brokerPorts, s.opts.BrokerPort); err != nil {
+		return err
+	}
+	if s.opts.Proxy {
+		s.proxy, err = s.claim(proxyPorts, 0)
+	}
+	return err
+}
+
+// NameServer returns the part from which clients get routes. Clients need only its address.
 func (s *Server) NameServer() *Part { return s.names }
 
-// Broker is the part that keeps the messages.
+// Broker returns the part that stores the messages.
 func (s *Server) Broker() *Part { return s.broker }
 
-// Proxy is where the broker's process takes gRPC, and where the remoting protocol as a
-// proxy does; both are empty without Options.Proxy. It listens on all interfaces.
+// Proxy returns the addresses at which the broker's process accepts gRPC, and the remoting protocol
+// through the proxy. Both are empty without Options.Proxy. The proxy listens on all interfaces.
 func (s *Server) Proxy() (grpc, remoting string) {
 	if s.proxy == 0 {
 		return "", ""
@@ -161,19 +169,22 @@ func (s *Server) Proxy() (grpc, remoting string) {
 	return net.JoinHostPort(host, strconv.Itoa(s.proxy)), net.JoinHostPort(host, strconv.Itoa(s.proxy-1))
 }
 
-// Home is the folder of the data, logs and configuration of both; it exists until
+// Home returns the directory with the data, logs and configuration of both parts. It exists until
 // Stop.
 func (s *Server) Home() string { return s.home }
 
-// Stop ends both programs at once and removes their data. It may be called twice.
+// Stop kills both programs and deletes their data. It may be called twice.
 func (s *Server) Stop() {
 	for _, p := range []*Part{s.broker, s.names} {
 		p.close()
 	}
 	_ = os.RemoveAll(s.home)
+	for _, c := range s.claims {
+		_ = c.Close()
+	}
 }
 
-// Logs returns the last lines of what both programs printed and logged.
+// Logs returns the last lines of the output and of the logs of both programs.
 func (s *Server) Logs(lines int) string {
 	return s.names.Logs(lines) + "\n" + s.broker.Logs(lines)
 }

@@ -21,38 +21,39 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 func TestMain(m *testing.M) {
 	conformance.SilenceClients()
-	os.Exit(loopback.Main(m, rocketmq.Prepare))
+	os.Exit(loopback.Shared(m, rocketmq.Prepare))
 }
 
-// patience is for what takes a second or ten, on a machine that is busy.
-const patience = 2 * time.Minute
-
-func TestCrashesKeepMessagesAndOffsets(t *testing.T) {
+func TestCrashesKeepMessagesAndStopRemovesThem(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.Options{
 		NoAutoTopics: true, NoAutoGroups: true,
 		Properties: map[string]string{"flushConsumerOffsetInterval": "500"},
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*eventually.Limit)
 	defer cancel()
 	do(t, s.CreateTopic(ctx, "kept", 1))
 	do(t, s.CreateGroup(ctx, "readers"))
 	p := startProducer(t, s, "before")
 	send(t, p, "kept", "a", "b", "c")
 	first := startConsumer(t, s, "kept", "first")
-	eventually(t, "the first consumer has them", func() bool { return slices.Equal(first.bodies(), []string{"a", "b", "c"}) })
+	eventually.True(t, "the first consumer has them", func() bool { return slices.Equal(first.bodies(), []string{"a", "b", "c"}) })
 	first.stop()
 	send(t, p, "kept", "d", "e")
 	offsets := filepath.Join(s.Home(), "broker", "store", "config", "consumerOffset.json")
-	eventually(t, "the offset is on the disk", func() bool {
+	eventually.True(t, "the offset is on the disk", func() bool {
 		text, err := os.ReadFile(offsets)
 		return err == nil && strings.Contains(strings.Join(strings.Fields(string(text)), ""), `"kept@readers":{0:3}`)
 	})
 
 	addr, pid := s.Broker().Addr(), s.Broker().PID()
+	if !alive(pid) || !answers(addr) {
+		t.Errorf("process %d at %s is not there", pid, addr)
+	}
 	s.Broker().Kill()
 	if answers(addr) || alive(pid) {
 		t.Fatal("the broker is there after Kill")
@@ -62,37 +63,29 @@ func TestCrashesKeepMessagesAndOffsets(t *testing.T) {
 		t.Errorf("address after Start %s, want %s", got, addr)
 	}
 	second := startConsumer(t, s, "kept", "second")
-	eventually(t, "the second consumer has the rest", func() bool { return len(second.bodies()) >= 2 })
+	eventually.True(t, "the second consumer has the rest", func() bool { return len(second.bodies()) >= 2 })
 	if got, want := second.bodies(), []string{"d", "e"}; !slices.Equal(got, want) {
 		t.Errorf("after the crash came %q, want %q", got, want)
 	}
 
 	s.NameServer().Kill()
-	send(t, p, "kept", "f") // the producer knows the way
-	eventually(t, "it came", func() bool { return slices.Contains(second.bodies(), "f") })
+	send(t, p, "kept", "f") // the producer already knows the route
+	eventually.True(t, "it came", func() bool { return slices.Contains(second.bodies(), "f") })
 	do(t, s.NameServer().Start(ctx))
-	send(t, startProducer(t, s, "after"), "kept", "g") // asks the new name server
-	eventually(t, "it came", func() bool { return slices.Contains(second.bodies(), "g") })
+	send(t, startProducer(t, s, "after"), "kept", "g") // uses the new name server
+	eventually.True(t, "it came", func() bool { return slices.Contains(second.bodies(), "g") })
 
 	if _, err := p.SendSync(ctx, primitive.NewMessage("nobody-made-this", []byte("x"))); err == nil {
 		t.Error("a topic was created by a message, want it refused")
 	}
+	do(t, s.NameServer().Restart(ctx)) // restart while it is running
+	testStop(t, s)
 }
 
-func TestStopLeavesNothing(t *testing.T) {
-	s, err := rocketmq.Start(t.Context(), rocketmq.Options{})
-	if err != nil {
-		rocketmq.RunT(t) // skips where it has to
-		t.Fatal(err)
-	}
-	t.Cleanup(s.Stop)
+// testStop checks that a stopped server leaves no processes or files behind.
+func testStop(t *testing.T, s *rocketmq.Server) {
+	t.Helper()
 	parts := []*rocketmq.Part{s.NameServer(), s.Broker()}
-	for _, p := range parts {
-		if !alive(p.PID()) || !answers(p.Addr()) {
-			t.Errorf("process %d at %s is not there", p.PID(), p.Addr())
-		}
-	}
-	do(t, s.Broker().Restart(t.Context()))
 	s.Stop()
 	s.Stop()
 	for _, p := range parts {
@@ -144,14 +137,14 @@ func names(s *rocketmq.Server) primitive.NsResolver {
 func send(t *testing.T, p client.Producer, topic string, bodies ...string) {
 	t.Helper()
 	for _, body := range bodies {
-		eventually(t, "the broker takes "+body, func() bool {
+		eventually.True(t, "the broker takes "+body, func() bool {
 			_, err := p.SendSync(t.Context(), primitive.NewMessage(topic, []byte(body)))
 			return err == nil
 		})
 	}
 }
 
-// reader is a consumer that keeps what it has handled.
+// reader is a consumer that stores the messages that it has handled.
 type reader struct {
 	mu   sync.Mutex
 	seen []string
@@ -164,8 +157,7 @@ func (r *reader) bodies() []string {
 	return slices.Clone(r.seen)
 }
 
-// startConsumer starts a consumer of the group named readers, which handles one
-// message at a time.
+// startConsumer starts a consumer in the group readers. It handles one message at a time.
 func startConsumer(t *testing.T, s *rocketmq.Server, topic, name string) *reader {
 	t.Helper()
 	c, err := client.NewPushConsumer(consumer.WithNsResolver(names(s)), consumer.WithGroupName("readers"),
@@ -186,22 +178,6 @@ func startConsumer(t *testing.T, s *rocketmq.Server, topic, name string) *reader
 	r.stop = func() { once.Do(func() { _ = c.Shutdown() }) }
 	t.Cleanup(r.stop)
 	return r
-}
-
-// eventually polls until check says true.
-func eventually(t *testing.T, what string, check func() bool) {
-	t.Helper()
-	deadline := time.NewTimer(patience)
-	defer deadline.Stop()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for !check() {
-		select {
-		case <-tick.C:
-		case <-deadline.C:
-			t.Fatalf("not within %v: %s", patience, what)
-		}
-	}
 }
 
 func do(t *testing.T, err error) {

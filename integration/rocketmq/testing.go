@@ -5,14 +5,16 @@ import (
 	"errors"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
+	servers "github.com/bluegreen-go/bluegreen/integration/internal/shared"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 )
 
-// RunT starts a server for one test and stops it at the test's end; its logs are
-// printed when the test failed. A machine without Java or Maven skips the test, or
-// fails it when BLUEGREEN_REQUIRE_REAL is 1.
+// RunT starts a server for one test and stops it when the test ends. If the test has failed, it
+// prints the server's logs. If the machine has no Java or Maven, it skips the test, or fails it
+// with BLUEGREEN_REQUIRE_REAL=1.
 func RunT(t testing.TB, opts ...Options) *Server {
 	t.Helper()
 	var o Options
@@ -34,14 +36,38 @@ var shared struct {
 	err    error
 }
 
-// Shared returns the one server that all tests of this binary share. It starts at
-// the first call and is stopped by loopback.Main, so the package's TestMain must use
-// that. Tests keep apart by topics and groups of their own, and leave the server
-// running: who wants to kill or restart one takes RunT.
+// Common returns the options of the server that Shared returns. Topics and groups exist only if a
+// test or the module has created them.
+func Common() Options {
+	return Options{
+		NoAutoTopics: true, NoAutoGroups: true, Proxy: true,
+		DelayLevels: []time.Duration{time.Second, time.Second, time.Second, time.Second, CommonDelay},
+		Properties: map[string]string{
+			"enablePropertyFilter":     "true",
+			"transactionCheckInterval": "1000",  // milliseconds
+			"waitTimeMillsInSendQueue": "60000", // otherwise the broker refuses messages after a short overload
+		},
+	}
+}
+
+// CommonDelay is the delay at level CommonDelayLevel. All lower levels have a delay of one second.
+// The first retry of a message uses level 3.
+const (
+	CommonDelayLevel = 5
+	CommonDelay      = 8 * time.Second
+)
+
+// Shared returns a server that several tests share. Under cmd/suites, all packages share it;
+// otherwise, the tests of this binary do. The package's TestMain must use loopback.Shared or
+// loopback.Main, which stops the server of this binary at the end. Tests must use unique topics and
+// groups, and must not stop the server. A test that kills or restarts its server needs RunT.
 func Shared(t testing.TB) *Server {
 	t.Helper()
 	shared.once.Do(func() {
-		shared.server, shared.err = Start(context.Background(), Options{})
+		if shared.server, shared.err = find(); shared.server != nil || shared.err != nil {
+			return
+		}
+		shared.server, shared.err = Start(context.Background(), Common())
 		if shared.err == nil {
 			loopback.AtExit(shared.server.Stop)
 		}
@@ -51,6 +77,29 @@ func Shared(t testing.TB) *Server {
 	}
 	logOnFailure(t, shared.server)
 	return shared.server
+}
+
+// description contains the data by which other processes find a server.
+type description struct {
+	Names, Broker, Proxy int // ports
+	Home                 string
+}
+
+// Describe writes the description of the server into a directory of package shared.
+func (s *Server) Describe(folder string) error {
+	return servers.Describe(folder, "rocketmq", description{s.names.port, s.broker.port, s.proxy, s.home})
+}
+
+// find returns the server that another process has started, or nil if there is none.
+func find() (*Server, error) {
+	var d description
+	found, err := servers.Find("rocketmq", &d)
+	if !found {
+		return nil, err
+	}
+	s := newServer(d.Home)
+	s.names.port, s.broker.port, s.proxy = d.Names, d.Broker, d.Proxy
+	return s, nil
 }
 
 func unavailable(t testing.TB, err error) {

@@ -8,11 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
-
-const limit = 2 * time.Minute // for what takes seconds
 
 type log struct {
 	mu  sync.Mutex
@@ -52,21 +51,6 @@ func open(t *testing.T, cfg sdknacos.Config) *sdknacos.Nacos {
 	return n
 }
 
-// eventually polls until the condition holds.
-func eventually(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	deadline := time.After(limit)
-	for !condition() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("not within %v: %s", limit, what)
-		}
-	}
-}
-
 func checkout(revision int64, services ...string) *sdk.Channel {
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: revision, State: sdk.Active, Services: services,
@@ -74,10 +58,10 @@ func checkout(revision int64, services ...string) *sdk.Channel {
 	}
 }
 
-// publish writes the rules.
+// publish publishes the rules.
 func publish(t *testing.T, n *sdknacos.Nacos, ch *sdk.Channel) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()
 	jitter := sdk.Duration(0)
 	ix := &sdk.Index{

@@ -1,4 +1,4 @@
-// Package secured proves login and TLS against a real Nacos.
+// Package secured tests login and TLS with a real Nacos.
 package secured
 
 import (
@@ -7,8 +7,9 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 )
 
 func TestMain(m *testing.M) {
-	os.Exit(loopback.Main(m, nacos.Prepare))
+	os.Exit(loopback.Main(m, nacos.Prepare, rocketmq.Prepare))
 }

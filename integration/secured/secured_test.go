@@ -15,28 +15,27 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/tlstest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// tokenTTL is as short as nacos-sdk-go 2.3.5 bears without a gap: every 5 s it
-// looks whether a token is in about the last fifth of its life, and only then
-// renews it.
+// tokenTTL is the minimum for which nacos-sdk-go 2.3.5 always has a valid token. Every 5 s it
+// checks whether the token is in about the last fifth of its lifetime, and renews it only then.
 const tokenTTL = 12 * time.Second
 
-// world is a server that asks for a login, and speaks TLS on its gRPC port to
-// those who want it.
-type world struct {
+// securedServer contains a server that requires a login. Its gRPC port also supports TLS.
+type securedServer struct {
 	server *nacos.Server
 	files  tlstest.Files
 	admin  sdknacos.Config
 	nacos  *sdknacos.Nacos
 }
 
-func newWorld(t *testing.T) *world {
+func newSecuredServer(t *testing.T) *securedServer {
 	t.Helper()
-	w := &world{files: tlstest.New(t)}
+	w := &securedServer{files: tlstest.New(t)}
 	const tls = "nacos.remote.server.rpc.tls."
 	w.server = nacos.RunT(t, nacos.Options{Properties: map[string]string{
 		tls + "enableTls": "true", tls + "compatibility": "true",
@@ -50,8 +49,8 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// front puts mutual TLS before both ports and returns the address.
-func (w *world) front(t *testing.T) string {
+// front puts mutual TLS in front of both ports and returns the address.
+func (w *securedServer) front(t *testing.T) string {
 	t.Helper()
 	host, text, err := net.SplitHostPort(w.server.Addr())
 	if err != nil {
@@ -64,14 +63,15 @@ func (w *world) front(t *testing.T) string {
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(tlstest.FrontNacos(t, w.files.Server(t, true), host, port)))
 }
 
-// own is TLS with a certificate of the client's own.
-func (w *world) own() constant.TLSConfig {
+// own returns a TLS configuration with a client certificate.
+func (w *securedServer) own() constant.TLSConfig {
 	return constant.TLSConfig{Enable: true, CaFile: w.files.CA, CertFile: w.files.ClientCert, KeyFile: w.files.ClientKey}
 }
 
 func TestSecured(t *testing.T) {
-	w := newWorld(t)
-	for name, test := range map[string]func(*testing.T, *world){
+	t.Parallel()
+	w := newSecuredServer(t)
+	for name, test := range map[string]func(*testing.T, *securedServer){
 		"wrong password": wrongPassword, "no user": noUser, "wrong namespace": wrongNamespace,
 		"TLS of the server": tlsOfServer, "TLS before the server": tlsBefore, "another CA": anotherCA, "token is renewed": renewal,
 	} {
@@ -82,8 +82,7 @@ func TestSecured(t *testing.T) {
 	}
 }
 
-// saidOnce waits until the log has a line with all texts, and checks that there is
-// one.
+// saidOnce waits until the log contains a line with all texts, and checks that there is only one.
 func saidOnce(t *testing.T, l *log, texts ...string) {
 	t.Helper()
 	count := func() (n int) {
@@ -103,18 +102,18 @@ func saidOnce(t *testing.T, l *log, texts ...string) {
 			t.Logf("%.4000s", l.String())
 		}
 	})
-	eventually(t, "the log says "+strings.Join(texts, ", "), func() bool { return count() > 0 })
+	eventually.True(t, "the log says "+strings.Join(texts, ", "), func() bool { return count() > 0 })
 	if n := count(); n != 1 {
 		t.Errorf("the log says %q %d times, want once", texts, n)
 	}
 }
 
-func wrongPassword(t *testing.T, w *world) {
+func wrongPassword(t *testing.T, w *securedServer) {
 	var l log
 	cfg := w.admin
 	cfg.Password, cfg.Logger = "wrong-secret", l.logger()
 	client := follow(t, cfg, sdk.WithStartTimeout(time.Hour))
-	eventually(t, "the source was asked", func() bool { return client.Stats().LoadErrors > 3 })
+	eventually.True(t, "the source was asked", func() bool { return client.Stats().LoadErrors > 3 })
 	if got := client.Rules().Origin(); got != sdk.NotLoaded {
 		t.Errorf("origin %v, want not-loaded: the process stays closed", got)
 	}
@@ -128,52 +127,56 @@ func wrongPassword(t *testing.T, w *world) {
 	}
 }
 
-func noUser(t *testing.T, w *world) {
+func noUser(t *testing.T, w *securedServer) {
 	cfg := w.admin
 	cfg.Username, cfg.Password = "", ""
 	_, err := open(t, cfg).Load(t.Context(), sdk.IndexDataID)
 	if err == nil || !strings.Contains(err.Error(), "check user exist or password is right") || !strings.Contains(err.Error(), w.server.Addr()) {
 		t.Fatalf("Load: error %v, want what the server says, and the address", err)
 	}
+	if list, err := open(t, cfg).Agents(t.Context()); err == nil {
+		t.Errorf("Agents = %v without an error, though the server refuses to list them", list)
+	}
 }
 
-// A namespace that is not there is empty: Nacos says no more.
-func wrongNamespace(t *testing.T, w *world) {
+// wrongNamespace covers a namespace that does not exist. Nacos does not report this and returns no
+// documents.
+func wrongNamespace(t *testing.T, w *securedServer) {
 	var l log
 	cfg := w.admin
 	cfg.Namespace, cfg.Logger = "nowhere", l.logger()
 	client := follow(t, cfg)
-	eventually(t, "it is empty", func() bool { return client.Links().Empty })
+	eventually.True(t, "it is empty", func() bool { return client.Links().Empty })
 	saidOnce(t, &l, "no index of rules", `namespace \"nowhere\"`, w.server.Addr())
 }
 
-// reads waits until a client follows the rules and has reported.
-func reads(t *testing.T, w *world, cfg sdknacos.Config) *sdk.Client {
+// reads waits until a client follows the rules and has sent a report.
+func reads(t *testing.T, cfg sdknacos.Config) *sdk.Client {
 	t.Helper()
 	client := follow(t, cfg)
-	eventually(t, "the rules are read", func() bool { return client.Rules().Channel("checkout") != nil })
-	eventually(t, "it has reported", func() bool { return client.Stats().Reports > 0 })
+	eventually.True(t, "the rules are read", func() bool { return client.Rules().Channel("checkout") != nil })
+	eventually.True(t, "it has reported", func() bool { return client.Stats().Reports > 0 })
 	if l := client.Links(); l.Source.Err != nil || l.Reporter.Err != nil {
 		t.Errorf("links %+v, want them well", l)
 	}
 	return client
 }
 
-// Nacos has TLS of its own for gRPC; the login stays in clear.
-func tlsOfServer(t *testing.T, w *world) {
+// tlsOfServer covers Nacos' own TLS for gRPC. The login is not encrypted.
+func tlsOfServer(t *testing.T, w *securedServer) {
 	cfg := w.admin
 	cfg.TLS, cfg.Scheme = constant.TLSConfig{Enable: true, CaFile: w.files.CA}, "http"
-	reads(t, w, cfg)
+	reads(t, cfg)
 }
 
-// What ends TLS before Nacos does so for gRPC and for the login.
-func tlsBefore(t *testing.T, w *world) {
+// tlsBefore covers a TLS proxy in front of Nacos, for gRPC and for the login.
+func tlsBefore(t *testing.T, w *securedServer) {
 	cfg := w.admin
 	cfg.Address, cfg.TLS = w.front(t), w.own()
-	reads(t, w, cfg)
+	reads(t, cfg)
 }
 
-func anotherCA(t *testing.T, w *world) {
+func anotherCA(t *testing.T, w *securedServer) {
 	var l log
 	cfg := w.admin
 	cfg.TLS, cfg.Scheme, cfg.Logger = constant.TLSConfig{Enable: true, CaFile: tlstest.New(t).CA}, "http", l.logger()
@@ -184,25 +187,28 @@ func anotherCA(t *testing.T, w *world) {
 	}
 }
 
-// A client goes on reading when its first token has expired long ago.
-func renewal(t *testing.T, w *world) {
-	client := reads(t, w, w.admin)
+// renewal checks that a client can still read after its first token has expired.
+func renewal(t *testing.T, w *securedServer) {
+	client := reads(t, w.admin)
 	token := login(t, w)
 	if code := ask(t, w, token); code != http.StatusOK {
 		t.Fatalf("status %d with a new token, want 200", code)
 	}
 	began := time.Now()
-	eventually(t, "two lifetimes have passed", func() bool { return time.Since(began) > 2*tokenTTL+2*time.Second })
+	eventually.True(t, "two lifetimes have passed", func() bool { return time.Since(began) > 2*tokenTTL+2*time.Second })
 	if code := ask(t, w, token); code != http.StatusForbidden {
 		t.Errorf("status %d with the old token, want 403: does it expire at all?", code)
 	}
 	publish(t, w.nacos, checkout(2, "order", "payment"))
-	eventually(t, "the next revision", func() bool { return client.Rules().Channel("checkout").Revision == 2 })
+	eventually.True(t, "the next revision", func() bool {
+		ch := client.Rules().Channel("checkout")
+		return ch != nil && ch.Revision == 2
+	})
 	t.Logf("%d load errors, %d report errors in %v", client.Stats().LoadErrors, client.Stats().ReportErrors, time.Since(began).Round(time.Second))
 }
 
 // login returns a token.
-func login(t *testing.T, w *world) string {
+func login(t *testing.T, w *securedServer) string {
 	t.Helper()
 	res, err := http.PostForm("http://"+w.server.Addr()+"/nacos/v3/auth/user/login", url.Values{"username": {nacos.Admin}, "password": {nacos.AdminPassword}})
 	if err != nil {
@@ -222,8 +228,8 @@ func login(t *testing.T, w *world) string {
 	return answer.AccessToken
 }
 
-// ask reads the index over HTTP and returns the status.
-func ask(t *testing.T, w *world, token string) int {
+// ask reads the index over HTTP and returns the status code.
+func ask(t *testing.T, w *securedServer, token string) int {
 	t.Helper()
 	v := url.Values{"dataId": {sdk.IndexDataID}, "groupName": {sdk.Group}, "namespaceId": {"public"}, "accessToken": {token}}
 	res, err := http.Get("http://" + w.server.Addr() + "/nacos/v3/client/cs/config?" + v.Encode())

@@ -13,22 +13,22 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/internal/proc"
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
-	"github.com/bluegreen-go/bluegreen/internal/rulestest"
+	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// lookEvery is how often a condition is looked at.
+// lookEvery is the interval between two checks of a condition.
 const lookEvery = 100 * time.Millisecond
 
-// releaseLog is what Nacos held of the release: the shop removes it at its end.
-// Each history has the whole of the one before, so that it may come late.
+// releaseLog collects the release's documents from Nacos, because the shop deletes them at its end.
+// Each version of the history contains all earlier entries, so a late update loses nothing.
 type releaseLog struct {
 	mu      sync.Mutex
 	history map[int64]*sdk.Channel       // by revision
-	drained map[sdk.Color]map[int64]bool // the certificates' times in milliseconds
+	drained map[sdk.Color]map[int64]bool // times of the certificates in milliseconds
 }
 
-// watchRelease reads the release's documents until the test ends.
+// watchRelease collects the release's documents until the test ends.
 func watchRelease(t *testing.T, addr string) *releaseLog {
 	t.Helper()
 	n := rulestest.Open(t, addr, rulesGroup)
@@ -45,13 +45,13 @@ func watchRelease(t *testing.T, addr string) *releaseLog {
 	return l
 }
 
-// published takes the channel's history.
+// published processes the channel's history.
 func (l *releaseLog) published(text string) {
 	var history struct {
 		Entries []store.Entry `yaml:"entries"`
 	}
 	if err := yaml.Unmarshal([]byte(text), &history); err != nil {
-		return // judge finds too few
+		return // judge will detect the missing entries
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -62,18 +62,18 @@ func (l *releaseLog) published(text string) {
 	}
 }
 
-// certified takes a certificate.
+// certified processes a certificate.
 func (l *releaseLog) certified(color sdk.Color, text string) {
 	var c store.Certificate
 	if err := json.Unmarshal([]byte(text), &c); err != nil || !c.Drained {
-		return // judge finds too few
+		return // judge will detect the missing certificate
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.drained[color][c.At.UnixMilli()] = true
 }
 
-// revisions are the channel's documents in order.
+// revisions returns the channel's documents, sorted by revision.
 func (l *releaseLog) revisions() []*sdk.Channel {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -108,14 +108,14 @@ func (l *releaseLog) await(t *testing.T, shop *proc.Process, limit time.Duration
 	}
 }
 
-// span is a stretch of time.
+// span is a period of time.
 type span struct{ begin, end time.Time }
 
-// meets reports whether a stretch of time has anything in common with the span.
+// meets reports whether the span overlaps the period between from and to.
 func (s span) meets(from, to time.Time) bool { return !to.Before(s.begin) && !from.After(s.end) }
 
-// drains are the spans in which each colour was certified as drained: until the
-// first document after the certificate that has the colour in again.
+// drains returns the periods in which each colour was drained: from its certificate until the next
+// document that returns the colour to service.
 func (l *releaseLog) drains() map[sdk.Color][]span {
 	all := l.revisions()
 	l.mu.Lock()
@@ -135,8 +135,8 @@ func (l *releaseLog) drains() map[sdk.Color][]span {
 	return spans
 }
 
-// aborts are the windows in which requests may cross: the shop has one abort,
-// which is the step that takes a colour's share and its consumers in one publish.
+// aborts returns the periods in which requests may cross. The shop has one abort. This is the only
+// step that removes the share and the consumers of a colour in the same publish.
 func (l *releaseLog) aborts() (spans []span) {
 	all := l.revisions()
 	for i := 1; i < len(all); i++ {
@@ -150,7 +150,7 @@ func (l *releaseLog) aborts() (spans []span) {
 	return spans
 }
 
-// active is the time in which requests keep to a colour.
+// active returns the period in which requests stay on one colour.
 func (l *releaseLog) active() (s span) {
 	for _, ch := range l.revisions() {
 		switch {
@@ -163,7 +163,7 @@ func (l *releaseLog) active() (s span) {
 	return s
 }
 
-// node is one process in the tree of calls that a reply describes.
+// node is one process in the tree of calls in a reply.
 type node struct {
 	Service string    `json:"s"`
 	Color   sdk.Color `json:"c"`
@@ -172,7 +172,7 @@ type node struct {
 	Calls   []*node   `json:"k"`
 }
 
-// colors are the channel's colours in the tree.
+// colors adds the colours of the channel in the tree to seen.
 func (n *node) colors(seen map[sdk.Color]bool) {
 	if n.Service != "ledger" && n.Color != sdk.Neutral { // ledger is in the other channel
 		seen[n.Color] = true
@@ -182,9 +182,9 @@ func (n *node) colors(seen map[sdk.Color]bool) {
 	}
 }
 
-// judge looks at what the Java caller got. A reply names the processes behind it
-// by their ids, and each of those lives on one side of a drain only: so no drain
-// lies between the first and the last time that a reply came.
+// judge checks the results of the Java caller. A reply contains the IDs of the processes that have
+// served it. Each of these processes runs either before or after a drain, so there must be no drain
+// between the first and the last occurrence of a reply.
 func (l *releaseLog) judge(t *testing.T, loaded time.Time, load javacaller.Tally) {
 	t.Helper()
 	drains, active, aborts := l.drains(), l.active(), l.aborts()
@@ -226,12 +226,12 @@ func (l *releaseLog) judge(t *testing.T, loaded time.Time, load javacaller.Tally
 	t.Logf("Java caller: %d calls, %d failed, %d crossed (%d in the abort window); drained: %s", load.Total(), load.Failed(), crossed, inAbort, describe(drains))
 }
 
-// settled is how long after the first active document requests may still mix: it
-// is read, and requests from before it end.
+// settled is how long after the activation requests may still use both colours: the processes must
+// read the document, and earlier requests must end.
 const settled = 5 * time.Second
 
-// told is how much later than a publish the shop may tell of it: it reads the document
-// once more before. When the release is over, requests are not kept on a colour.
+// told is the maximum delay with which the shop reports a publish, because it reads the document
+// once more first. After the end of the release, requests need not stay on one colour.
 const told = 5 * time.Second
 
 func at(t time.Time) string { return t.Format("15:04:05.000") }

@@ -1,4 +1,4 @@
-// Package shop_test runs the demonstration on a real Nacos, with a Java caller.
+// Package shop_test runs the demonstration with a real Nacos and a Java caller.
 package shop_test
 
 import (
@@ -15,35 +15,34 @@ import (
 )
 
 const (
-	// runID ends the names of the run's groups in Nacos.
+	// runID is the suffix of the run's groups in Nacos.
 	runID         = "integration"
 	rulesGroup    = "BLUE_GREEN_" + runID
 	registryGroup = "SHOP_" + runID
-	// channel is the one that the release runs in.
+	// channel is the channel of the release.
 	channel = "shop"
-	// certificates is how often the release drains a colour: blue twice, green once.
+	// certificates is the number of drains in the release: blue twice, green once.
 	certificates = 3
-	// startLimit and releaseLimit bound the run.
+	// startLimit and releaseLimit are the time limits of the run.
 	startLimit   = 2 * time.Minute
 	releaseLimit = 10 * time.Minute
-	// abortWindow is how long after an abort requests may still cross.
+	// abortWindow is how long after an abort requests may cross.
 	abortWindow = 3 * time.Second
-	// threads and gap are the Java caller's load: about 10 purchases a second, each of
-	// which is a dozen calls. The shop has a load of its own on the same machine.
+	// threads and gap define the load of the Java caller: about 10 purchases per second with a
+	// dozen calls each. The shop has its own load on the same machine.
 	threads = 2
 	gap     = 200 * time.Millisecond
-	// callTimeout is longer than what order takes if one of its own calls times out
-	// after 3 s and is tried again: a slow machine is not a failure.
+	// callTimeout is long enough for a call to order in which one of its own calls times out after
+	// 3 s and is retried. A slow machine must not cause a failure.
 	callTimeout = 10 * time.Second
-	// leastCalls is fewer than the load makes in any complete release.
+	// leastCalls is less than the number of calls in any complete release.
 	leastCalls = 500
 )
 
-// TestReleaseWithAJavaCaller: the run of examples/shop that everybody can start
-// on the built-in Nacos exits 0 on a real one as well, while a Java Dubbo caller
-// that has never heard of this module makes purchases all the time, without
-// retries: none fails, none reaches a drained process anywhere in the tree of
-// calls, and none is served by both colours.
+// TestReleaseWithAJavaCaller runs examples/shop with a real Nacos. It must exit with code 0, as
+// with the built-in Nacos. At the same time, a Java Dubbo caller that does not use this module
+// makes purchases without retries. No purchase may fail, reach a drained process at any level of
+// its calls, or be served by both colours.
 func TestReleaseWithAJavaCaller(t *testing.T) {
 	server, messages := nacos.Shared(t), rocketmq.Shared(t)
 	java := javacaller.Start(t, javacaller.Config{
@@ -52,34 +51,34 @@ func TestReleaseWithAJavaCaller(t *testing.T) {
 	})
 	log := watchRelease(t, server.Addr())
 	verdictFile := filepath.Join(t.TempDir(), "verdict.json")
-	shop := start(t, "-fast", "-nacos", server.Addr(), "-rocketmq", messages.NameServer().Addr(), "-run", runID, "-json", verdictFile)
+	run := start(t, "-fast", "-nacos", server.Addr(), "-rocketmq", messages.NameServer().Addr(), "-run", runID, "-json", verdictFile)
 
-	log.await(t, shop, startLimit, "the Java caller reaches order", func() bool { return reaches(t, java) })
+	log.await(t, run, startLimit, "the Java caller reaches order", func() bool { return reaches(t, java) })
 	if err := java.Load(threads, gap); err != nil {
 		t.Fatal(err)
 	}
 	loaded := time.Now()
-	log.await(t, shop, releaseLimit, "the release ends", log.finished)
+	log.await(t, run, releaseLimit, "the release ends", log.finished)
 	load, err := java.StopLoad()
 	if err != nil {
 		t.Fatal(err)
 	}
 	select {
-	case <-shop.Done():
+	case <-run.Done():
 	case <-time.After(time.Minute):
 		t.Fatal("the shop does not end after its release")
 	}
-	t.Logf("%s", shop.Tail(200))
-	judgeVerdict(t, shop, verdictFile)
+	t.Logf("%s", run.Tail(200))
+	judgeVerdict(t, run, verdictFile)
 	log.judge(t, loaded, load)
 }
 
-// start runs the demonstration.
+// start starts the demonstration.
 func start(t *testing.T, args ...string) *proc.Process {
 	t.Helper()
-	exe := os.Getenv(binaryEnv)
-	if _, err := os.Stat(exe); err != nil {
-		t.Fatalf("the shop was not built: %v", err)
+	exe, err := shop.Path()
+	if err != nil {
+		t.Fatal(err)
 	}
 	p, err := proc.Start(proc.Config{Path: exe, Args: args, Dir: t.TempDir()})
 	if err != nil {
@@ -94,7 +93,7 @@ func start(t *testing.T, args ...string) *proc.Process {
 	return p
 }
 
-// reaches reports whether a few Java calls in a row are answered.
+// reaches reports whether several consecutive Java calls are answered.
 func reaches(t *testing.T, java *javacaller.Caller) bool {
 	t.Helper()
 	tally, err := java.Call(1, 0)
@@ -107,8 +106,8 @@ func reaches(t *testing.T, java *javacaller.Caller) bool {
 	return tally.Failed() == 0
 }
 
-// judgeVerdict looks at what the shop says of itself. Its processes count the
-// calls that they received while they were drained, the Java caller's too.
+// judgeVerdict checks the verdict of the shop. The processes also count calls of the Java caller
+// that they receive while they are drained.
 func judgeVerdict(t *testing.T, shop *proc.Process, file string) {
 	t.Helper()
 	if err := shop.Err(); err != nil {

@@ -23,7 +23,7 @@ func bundle() javabundle.Bundle {
 	}
 }
 
-// logging keeps what the server prints to what an error message needs.
+// logging limits the output of the server to messages that are useful for errors.
 const logging = `<configuration>
   <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
     <encoder><pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} %msg%n</pattern></encoder>
@@ -32,8 +32,8 @@ const logging = `<configuration>
 </configuration>
 `
 
-// Prepare resolves and checks the server's artifacts (8 MB, once per machine), so
-// that a later Start needs no network. Pass it to loopback.Main.
+// Prepare downloads and checks the server's artifacts (8 MB, once per machine), so that a later
+// Start needs no network. Pass it to loopback.Main.
 func Prepare(ctx context.Context) error {
 	_, err := bundle().Resolve(ctx)
 	return err

@@ -1,6 +1,6 @@
-// Package zookeeper starts and stops a real ZooKeeper server for tests:
-// standalone, from artifacts whose versions and checksums are pinned. It starts in
-// about a second and takes 60 MB of memory.
+// Package zookeeper starts and stops a real ZooKeeper server for tests. It runs in standalone mode,
+// from artifacts with fixed versions and checksums. The start takes about a second, and the server
+// needs 60 MB of memory.
 //
 //	func TestMain(m *testing.M) { os.Exit(loopback.Main(m, zookeeper.Prepare)) }
 package zookeeper
@@ -16,7 +16,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"testing"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
@@ -24,20 +23,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 )
 
-// Options say how a server runs; the zero value is a server on 127.0.0.1.
+// Options configures a server. The zero value is a server on 127.0.0.1.
 type Options struct {
-	// Port is where clients connect, 2181 by default.
+	// Port is the port for clients. The default is 2181.
 	Port int
-	// Space, when set, is the network that the server runs in, on all addresses that
-	// it has there. Host must be one that this process reaches it by.
+	// Space, if set, is the network in which the server runs. The server listens on all its
+	// addresses. Host must be an address at which this process can reach it.
 	Space *loopback.Space
-	// Host is the address that this process reaches the server by, 127.0.0.1 by
-	// default.
+	// Host is the address at which this process reaches the server. The default is 127.0.0.1.
 	Host string
-	// Tick is the server's unit of time, 500 ms by default: a session lasts for 2 of
-	// them at least and for 20 at most.
+	// Tick is the server's time unit. The default is 500 ms. The timeout of a session is between 2
+	// and 20 ticks.
 	Tick time.Duration
-	// Output, when set, receives everything that the server prints.
+	// Output, if set, receives the output of the server.
 	Output io.Writer
 }
 
@@ -47,38 +45,17 @@ type Server struct {
 	home  string
 	files *javabundle.Resolved
 
-	mu      sync.Mutex // serialises Stop, Kill and Restart
+	mu      sync.Mutex // serializes Stop, Kill and Restart
 	process *proc.Process
 }
 
 const (
-	startLimit = time.Minute // a busy machine is slow
+	startLimit = 5 * time.Minute // a second is normal, but a busy machine is slow
 	stopGrace  = 5 * time.Second
 )
 
-// RunT starts a server for one test and stops it at the test's end; its last lines
-// are printed when the test failed. A machine without Java or Maven skips the test,
-// or fails it when BLUEGREEN_REQUIRE_REAL is 1.
-func RunT(t testing.TB, opts Options) *Server {
-	t.Helper()
-	s, err := Start(context.Background(), opts)
-	if missing, ok := errors.AsType[*javabundle.MissingError](err); ok && !javabundle.Required() {
-		t.Skipf("REAL ZOOKEEPER NOT TESTED: %v\n(install what is missing and run `go test` in the integration folder again; %s=1 makes this a failure)", missing, javabundle.RequireEnv)
-	}
-	if err != nil {
-		t.Fatalf("start ZooKeeper: %v", err)
-	}
-	t.Cleanup(s.Stop)
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("last lines of ZooKeeper:\n%s", s.Logs(25))
-		}
-	})
-	return s
-}
-
-// Start starts a server and returns when it answers. Stop must be called at the end.
-// An error that says that this machine lacks Java or Maven is a
+// Start starts a server and returns when it answers. Stop must be called at the end; the end of ctx
+// does not stop the server. If this machine lacks Java or Maven, the error is a
 // *javabundle.MissingError.
 func Start(ctx context.Context, opts Options) (*Server, error) {
 	if opts.Port == 0 {
@@ -106,7 +83,7 @@ func Start(ctx context.Context, opts Options) (*Server, error) {
 	return s, nil
 }
 
-// Addr is the address for clients, such as "127.0.0.1:2181".
+// Addr returns the address for clients, such as "127.0.0.1:2181".
 func (s *Server) Addr() string { return net.JoinHostPort(s.opts.Host, strconv.Itoa(s.opts.Port)) }
 
 func (s *Server) config() string { return filepath.Join(s.home, "zoo.cfg") }
@@ -160,7 +137,7 @@ func (s *Server) launch(ctx context.Context) error {
 	}
 }
 
-// ask asks the server what it is: it listens before it serves.
+// ask sends a request to the server, because the server listens before it can serve.
 func (s *Server) ask(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -180,7 +157,7 @@ func (s *Server) ask(ctx context.Context) error {
 	return err
 }
 
-// Kill ends the server at once, as a crash does. Its data stays for Restart.
+// Kill kills the server, like a crash. Its data remains for Restart.
 func (s *Server) Kill() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -189,7 +166,7 @@ func (s *Server) Kill() {
 	}
 }
 
-// Restart starts the server again, on the same port with the same data.
+// Restart stops the server and starts it again with the same port and data.
 func (s *Server) Restart(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -197,7 +174,7 @@ func (s *Server) Restart(ctx context.Context) error {
 	return s.launch(ctx)
 }
 
-// Stop ends the server at once and removes its data. It may be called twice.
+// Stop kills the server and deletes its data. It may be called twice.
 func (s *Server) Stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -207,7 +184,7 @@ func (s *Server) Stop() {
 	_ = os.RemoveAll(s.home)
 }
 
-// Logs returns the last lines that the server printed.
+// Logs returns the last lines of the server's output.
 func (s *Server) Logs(lines int) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,14 +1,14 @@
-// Command realstack starts a real Nacos server on this machine's loopback, and with
-// -rocketmq a real RocketMQ beside it, prints their addresses and keeps them until
-// it is interrupted; then it stops them and removes their data.
+// Command realstack starts a real Nacos server on the loopback interface of this machine, and also
+// a real RocketMQ with -rocketmq. It prints their addresses and keeps them running until it is
+// interrupted. Then it stops them and deletes their data.
 //
 //	go run ./cmd/realstack [-port 8848] [-rocketmq] [-nameport 9876] [-v]
 //
-// The first line on standard output is Nacos' address, the second the name server's.
+// The first line on standard output is the address of Nacos, the second that of the name server.
 //
-// It needs a JDK of at least version 17 and Maven; with Docker, compose.yaml in
-// the integration folder does the same for Nacos. It is for development: no access
-// control.
+// It needs Maven and a JDK of at least version 17. With Docker, compose.yaml in the integration
+// folder starts the same Nacos. The servers have no access control, so use them only for
+// development.
 package main
 
 import (
@@ -49,7 +49,7 @@ func main() {
 	}
 }
 
-// stack is what is to run.
+// stack contains the configuration of the servers.
 type stack struct {
 	nacos    nacos.Options
 	rocketmq rocketmq.Options
@@ -80,7 +80,7 @@ func (s *stack) run() error {
 }
 
 func (s *stack) startRocketMQ(ctx context.Context) (*rocketmq.Server, error) {
-	rlog.SetLogLevel("error") // the client reports every connection on standard output otherwise
+	rlog.SetLogLevel("error") // otherwise the client prints every connection on standard output
 	fmt.Fprintf(os.Stderr, "starting RocketMQ %s (the first start on a machine downloads about 85 MB) …\n", rocketmq.Version)
 	broker, err := rocketmq.Start(ctx, s.rocketmq)
 	if err != nil {
@@ -92,9 +92,9 @@ func (s *stack) startRocketMQ(ctx context.Context) (*rocketmq.Server, error) {
 	return broker, nil
 }
 
-// wait returns when it is interrupted or a server ends by itself.
+// wait returns when ctx ends or a server stops unexpectedly.
 func wait(ctx context.Context, names *nacos.Server, broker *rocketmq.Server) error {
-	var nameServer, messages <-chan struct{} // nil: never
+	var nameServer, messages <-chan struct{} // a nil channel never becomes ready
 	if broker != nil {
 		nameServer, messages = broker.NameServer().Done(), broker.Broker().Done()
 	}

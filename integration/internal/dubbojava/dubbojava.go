@@ -1,6 +1,5 @@
-// Package dubbojava is what the Java programs of the tests have in common: one
-// pinned Dubbo with a Nacos client, and interfaces that are written and compiled
-// when a program starts.
+// Package dubbojava contains the common parts of the Java programs in the tests: a fixed version of
+// Dubbo with a Nacos client, and interfaces that are generated and compiled when a program starts.
 package dubbojava
 
 import (
@@ -23,8 +22,8 @@ var pom []byte
 //go:embed artifacts.sha256
 var sums []byte
 
-// Bundle is Dubbo with one program of package bluegreen.integration: the name of
-// its class and its source.
+// Bundle returns a bundle of Dubbo and one program of package bluegreen.integration, given by its
+// class name and source.
 func Bundle(class string, source []byte) javabundle.Bundle {
 	return javabundle.Bundle{
 		Name:    "dubbo-java-" + Version,
@@ -39,9 +38,8 @@ var (
 	methodPattern = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 )
 
-// CompileInterface writes and compiles the Java interface of a service whose
-// methods take and return a protobuf StringValue. It returns the folder of the
-// class, which is below dir.
+// CompileInterface generates and compiles the Java interface of a service with methods that take
+// and return a protobuf StringValue. It returns the directory of the class, which is below dir.
 func CompileInterface(ctx context.Context, lib, dir, name string, methods []string) (classes string, err error) {
 	path, text, err := interfaceSource(name, methods)
 	if err != nil {
@@ -51,7 +49,7 @@ func CompileInterface(ctx context.Context, lib, dir, name string, methods []stri
 	return classes, javabundle.Compile(ctx, lib, map[string][]byte{path: text}, filepath.Join(dir, "src"), classes)
 }
 
-// interfaceSource writes an interface: the path of its file, and its text.
+// interfaceSource returns the path and the source text of an interface.
 func interfaceSource(name string, methods []string) (string, []byte, error) {
 	if !typePattern.MatchString(name) {
 		return "", nil, fmt.Errorf("dubbojava: %q is not a Java type name", name)

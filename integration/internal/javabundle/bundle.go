@@ -1,6 +1,5 @@
-// Package javabundle turns a pinned Maven project and a few Java sources into a
-// class path: it resolves the jars once per machine, checks each against a list
-// of checksums, and compiles the sources.
+// Package javabundle creates a class path from a Maven project and Java sources. It downloads the
+// jars once per machine, compares them with a list of checksums, and compiles the sources.
 package javabundle
 
 import (
@@ -15,31 +14,31 @@ import (
 	"strings"
 )
 
-// Bundle is what a Java program consists of.
+// Bundle contains the parts of a Java program.
 type Bundle struct {
-	// Name is the folder in the cache, for instance "nacos-3.1.0".
+	// Name is the name of the directory in the cache, for instance "nacos-3.1.0".
 	Name string
-	// POM is the Maven project whose runtime dependencies are the jars. It pins
-	// every version, that of the Maven plug-in included.
+	// POM is the Maven project. Its runtime dependencies are the jars. It must fix all versions,
+	// including that of the Maven plug-in.
 	POM []byte
-	// Sums lists the jars, one "<sha256 in hex>  <file name>" per line. More or
-	// fewer jars, or other contents, are an error.
+	// Sums lists the jars, one "<sha256 in hex> <file name>" per line. Additional, missing or
+	// different jars are an error.
 	Sums []byte
-	// Sources are the Java files to compile: path below the source root → text.
-	// There need not be any.
+	// Sources are the Java files to compile: path below the source root → text. They are optional.
 	Sources map[string][]byte
-	// Resources are copied beside the compiled classes.
+	// Resources are copied to the directory of the compiled classes.
 	Resources map[string][]byte
 }
 
-// Resolved is a bundle on this machine, ready to run.
+// Resolved is a bundle that is ready to run on this machine.
 type Resolved struct {
-	Java    string // the java program
-	Lib     string // the folder of the jars
-	Classes string // the folder of compiled classes and resources
+	Java    string // path of the java program
+	Lib     string // directory of the jars
+	Classes string // directory of the compiled classes and resources
 }
 
-// ClassPath lists the classes, then the named jars in this order, then all others.
+// ClassPath returns a class path with the classes first, then the named jars in the given order,
+// and then all others.
 func (r *Resolved) ClassPath(first ...string) string {
 	parts := []string{r.Classes}
 	for _, jar := range first {
@@ -49,10 +48,9 @@ func (r *Resolved) ClassPath(first ...string) string {
 	return strings.Join(parts, string(os.PathListSeparator))
 }
 
-// Resolve brings the jars into the cache unless they are there, checks them, and
-// compiles the sources. A MissingError means that this machine cannot do it; any
-// other error is a fault. Processes that resolve the same bundle at the same time
-// wait for each other.
+// Resolve downloads missing jars into the cache, checks all jars, and compiles the sources. A
+// MissingError means that this machine lacks a requirement; all other errors are faults. Processes
+// that resolve the same bundle at the same time wait for each other.
 func (b Bundle) Resolve(ctx context.Context) (*Resolved, error) {
 	tools, err := findTools(ctx)
 	if err != nil {
@@ -81,29 +79,30 @@ func (b Bundle) Resolve(ctx context.Context) (*Resolved, error) {
 	return r, nil
 }
 
-// jars fills lib when it is not there and checks it either way.
+// jars fills lib if it does not exist, and always checks it.
 func (b Bundle) jars(ctx context.Context, dir, lib string) error {
 	if _, err := os.Stat(lib); errors.Is(err, os.ErrNotExist) {
 		if err := b.download(ctx, dir, lib); err != nil {
 			return err
 		}
 	}
-	if err := checkSums(lib, b.Sums); err != nil {
+	if err := checkOnce(lib, b.Sums); err != nil {
 		return fmt.Errorf("javabundle: %s: %w\n(remove %s to resolve it again)", b.Name, err, dir)
 	}
 	return nil
 }
 
-// downloads is how often Maven may try: a line can fail once.
+// downloads is the maximum number of attempts with Maven, because a connection can fail.
 const downloads = 3
 
-// download lets Maven copy the jars into a fresh folder and moves that into place.
+// download makes Maven copy the jars into a temporary directory, and then moves that directory to
+// lib.
 func (b Bundle) download(ctx context.Context, dir, lib string) error {
 	mvn, err := exec.LookPath("mvn")
 	if err != nil {
 		return &MissingError{What: "Maven (mvn on the PATH) to resolve " + b.Name, Err: err}
 	}
-	// Maven's own repository bears only one that writes to it.
+	// Maven's local repository supports only one writer at a time.
 	unlock, err := lock(ctx, filepath.Join(filepath.Dir(dir), "maven.lock"))
 	if err != nil {
 		return fmt.Errorf("javabundle: %w", err)
@@ -134,7 +133,7 @@ func (b Bundle) download(ctx context.Context, dir, lib string) error {
 	return nil
 }
 
-// classes compiles the sources into a folder named after their contents.
+// classes compiles the sources into a directory with a name that depends on their contents.
 func (b Bundle) classes(ctx context.Context, tools tools, dir string, r *Resolved) (string, error) {
 	parts := [][]byte{[]byte(tools.version)}
 	for _, files := range []map[string][]byte{b.Sources, b.Resources} {
@@ -166,8 +165,7 @@ func (b Bundle) classes(ctx context.Context, tools tools, dir string, r *Resolve
 	return classes, nil
 }
 
-// Compile writes the sources below src and compiles them into out, against the
-// jars in lib.
+// Compile writes the sources below src and compiles them into out. The class path is lib.
 func Compile(ctx context.Context, lib string, sources map[string][]byte, src, out string) error {
 	javac, err := exec.LookPath("javac")
 	if err != nil {
@@ -186,7 +184,7 @@ func Compile(ctx context.Context, lib string, sources map[string][]byte, src, ou
 	return nil
 }
 
-// digest is a hash over parts that keeps their borders.
+// digest returns a hash of the parts that also depends on their boundaries.
 func digest(parts ...[]byte) string {
 	h := sha256.New()
 	for _, p := range parts {

@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// sumOfX is the checksum of the one byte "x".
+// sumOfX is the checksum of the single byte "x".
 const sumOfX = "2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881"
 
 func TestCheckSums(t *testing.T) {
 	for _, tc := range []struct {
 		name, sums string
 		files      map[string]string
-		want       string // part of the error; empty: none
+		want       string // part of the error, or "" for none
 	}{
 		{"as listed", sumOfX + "  a.jar\n", map[string]string{"a.jar": "x"}, ""},
 		{"other contents", sumOfX + "  a.jar\n", map[string]string{"a.jar": "y"}, "a.jar: checksum a1fce436"},
@@ -84,7 +84,7 @@ func TestLockIsExclusiveAndHonoursTheContext(t *testing.T) {
 	again()
 }
 
-// TestMissingJavaIsSaid needs no Java: it takes the PATH away.
+// TestMissingJavaIsSaid empties the PATH, so it needs no Java.
 func TestMissingJavaIsSaid(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	_, err := Bundle{Name: "x"}.Resolve(t.Context())
@@ -94,7 +94,7 @@ func TestMissingJavaIsSaid(t *testing.T) {
 	}
 }
 
-// fakeTool puts a program of our own first on the PATH.
+// fakeTool puts a shell script first on the PATH.
 func fakeTool(t *testing.T, name, script string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -121,6 +121,29 @@ func TestChangedJarIsAFaultAndNotMissing(t *testing.T) {
 	var missing *MissingError
 	if err == nil || errors.As(err, &missing) || !strings.Contains(err.Error(), "differ from the pinned ones") {
 		t.Errorf("got %v, want a fault about the pinned jars", err)
+	}
+}
+
+func TestJarChangedAfterTheCheck(t *testing.T) {
+	lib := filepath.Join(t.TempDir(), "lib")
+	jar, sums := filepath.Join(lib, "a.jar"), fmt.Appendf(nil, "%s  a.jar\n", sumOfX)
+	write := func(text string) {
+		t.Helper()
+		if err := errors.Join(os.MkdirAll(lib, 0o755), os.WriteFile(jar, []byte(text), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("x")
+	for range 2 {
+		if err := checkOnce(lib, sums); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("xy")
+	for range 2 {
+		if err := checkOnce(lib, sums); err == nil {
+			t.Error("checkOnce = nil after a jar has changed, want an error")
+		}
 	}
 }
 

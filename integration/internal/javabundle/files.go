@@ -14,10 +14,45 @@ import (
 	"strings"
 )
 
-// maxProblems bounds how many jars an error names.
+// maxProblems is the maximum number of jars in an error message.
 const maxProblems = 5
 
-// checkSums compares a folder of jars with a list of checksums, both ways.
+// checkOnce calls checkSums, unless a file next to the directory shows that the jars were checked
+// before and have not changed.
+func checkOnce(lib string, sums []byte) error {
+	now, err := fingerprint(lib, sums)
+	if err != nil {
+		return err
+	}
+	checked := lib + ".checked"
+	if before, err := os.ReadFile(checked); err == nil && string(before) == now {
+		return nil
+	}
+	if err := checkSums(lib, sums); err != nil {
+		return err
+	}
+	return os.WriteFile(checked, []byte(now), 0o600)
+}
+
+// fingerprint returns a value that depends on the list and on the names, sizes and times of the
+// jars.
+func fingerprint(lib string, sums []byte) (string, error) {
+	entries, err := os.ReadDir(lib)
+	if err != nil {
+		return "", err
+	}
+	parts := [][]byte{sums}
+	for _, e := range entries {
+		info, err := e.Info()
+		if err != nil {
+			return "", err
+		}
+		parts = append(parts, fmt.Appendf(nil, "%s %d %d", e.Name(), info.Size(), info.ModTime().UnixNano()))
+	}
+	return digest(parts...), nil
+}
+
+// checkSums compares the jars in a directory with a list of checksums, in both directions.
 func checkSums(lib string, sums []byte) error {
 	want, err := parseSums(sums)
 	if err != nil {

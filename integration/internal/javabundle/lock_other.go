@@ -4,6 +4,5 @@ package javabundle
 
 import "context"
 
-// lock does nothing where there are no advisory locks: run one test binary at a
-// time there.
+// lock has no effect on systems without advisory locks. Run only one test binary at a time there.
 func lock(context.Context, string) (unlock func(), err error) { return func() {}, nil }

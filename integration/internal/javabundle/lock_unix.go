@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// lock takes an advisory lock that other processes respect and that the system
-// releases when this process dies.
+// lock waits for an advisory lock between processes. The system releases it when this process dies.
 func lock(ctx context.Context, path string) (unlock func(), err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {

@@ -4,8 +4,8 @@ package proc
 
 import "syscall"
 
-// terminate asks a child to end.
+// terminate is the signal that asks a child to end.
 const terminate = syscall.SIGTERM
 
-// childAttr has nothing to add where the kernel cannot tie a child to its parent.
+// childAttr returns nil, because this kernel cannot kill a child together with its parent.
 func childAttr() *syscall.SysProcAttr { return nil }

@@ -7,23 +7,23 @@ import (
 	"sync"
 )
 
-// keepLines bounds what a Log remembers: enough for an error message, too
-// little to matter for a process that prints for an hour.
+// keepLines is the maximum number of lines in a Log. This is enough for error messages, and limits
+// the memory for long-running processes.
 const keepLines = 2000
 
-// Log collects a child's output line by line.
+// Log stores the output of a child as lines.
 type Log struct {
 	mu      sync.Mutex
 	also    io.Writer
 	partial []byte
 	lines   []string
-	dropped int           // lines forgotten at the front
-	wake    chan struct{} // closed and replaced at every new line
+	dropped int           // number of lines that were removed from the front
+	wake    chan struct{} // closed and replaced after each new line
 }
 
 func newLog(also io.Writer) *Log { return &Log{also: also, wake: make(chan struct{})} }
 
-// Write implements io.Writer; it never fails.
+// Write implements io.Writer. It never fails.
 func (l *Log) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -56,7 +56,7 @@ func (l *Log) add(line string) {
 	l.lines = append(l.lines, line)
 }
 
-// close keeps a last line that had no line end.
+// close stores the last line if it has no line end.
 func (l *Log) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -72,8 +72,8 @@ func (l *Log) changed() <-chan struct{} {
 	return l.wake
 }
 
-// find looks for text in the lines numbered from on, and returns the number of
-// the first line that it has not seen.
+// find returns the first line from number from on that contains text. next is the number of the
+// first line that was not checked yet.
 func (l *Log) find(text string, from int) (line string, next int, found bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

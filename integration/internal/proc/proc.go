@@ -1,5 +1,5 @@
-// Package proc runs one child process at a time: its output is kept for error
-// messages, lines of it can be waited for, and it never outlives its parent.
+// Package proc runs child processes. It keeps their output for error messages, can wait for a line
+// of output, and ends the children with their parent.
 package proc
 
 import (
@@ -14,25 +14,25 @@ import (
 	"time"
 )
 
-// Config says what to run.
+// Config describes the process to start.
 type Config struct {
-	// Path is the program, Args are its arguments without the program's name.
+	// Path is the program. Args are its arguments, without the name of the program.
 	Path string
 	Args []string
-	// Dir is the working directory; empty means the parent's.
+	// Dir is the working directory; "" for that of the parent.
 	Dir string
-	// Env is added to the parent's environment.
+	// Env is added to the environment of the parent.
 	Env []string
-	// Stdin, when set, is connected to the child.
+	// Stdin, if set, is the standard input of the child.
 	Stdin io.Reader
-	// Output, when set, also receives every line that the child prints.
+	// Output, if set, also receives every line that the child prints.
 	Output io.Writer
-	// Stdout, when set, receives the child's standard output instead of the log,
-	// which then holds standard error only.
+	// Stdout, if set, receives the standard output of the child. The log then contains only the
+	// standard error output.
 	Stdout io.Writer
-	// Enter, when set, is called on the thread that then starts the child, and leave
-	// right after: they may change what a child inherits from its thread, such as the
-	// network that it is in.
+	// Enter, if set, is called on the thread that starts the child, directly before the start. It
+	// returns a function that is called directly after the start. The two can change properties
+	// that a child inherits from the thread, such as its network.
 	Enter func() (leave func() error, err error)
 }
 
@@ -42,11 +42,11 @@ type Process struct {
 	prep func() (leave func() error, err error)
 	log  *Log
 	done chan struct{}
-	err  error // valid once done is closed
+	err  error // valid after done is closed
 }
 
-// Start starts the child. The child is killed when the parent dies, where the
-// operating system can do that.
+// Start starts the child. If the operating system supports it, the child is killed when the parent
+// dies.
 func Start(cfg Config) (*Process, error) {
 	cmd := exec.Command(cfg.Path, cfg.Args...)
 	cmd.Dir = cfg.Dir
@@ -57,7 +57,7 @@ func Start(cfg Config) (*Process, error) {
 	if cfg.Stdout != nil {
 		cmd.Stdout = cfg.Stdout
 	}
-	// A descendant that keeps the pipes open must not keep Wait from returning.
+	// Wait must return even if a descendant of the child keeps the pipes open.
 	cmd.WaitDelay = 2 * time.Second
 	cmd.SysProcAttr = childAttr()
 	started := make(chan error, 1)
@@ -68,8 +68,8 @@ func Start(cfg Config) (*Process, error) {
 	return p, nil
 }
 
-// run starts the child and waits for it on one thread, because the signal at the
-// parent's death is tied to the thread that started the child.
+// run starts the child and waits for its end on the same thread. The kernel sends the signal at the
+// parent's death when the thread that started the child ends.
 func (p *Process) run(started chan<- error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -83,7 +83,7 @@ func (p *Process) run(started chan<- error) {
 	close(p.done)
 }
 
-// start starts the child where it is to be.
+// start starts the child between the two functions of Config.Enter.
 func (p *Process) start() error {
 	if p.prep == nil {
 		return p.cmd.Start()
@@ -101,13 +101,13 @@ func (p *Process) start() error {
 	return err
 }
 
-// PID is the child's process id.
+// PID returns the process ID of the child.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
-// Done is closed when the child has ended and its output was read.
+// Done returns a channel that is closed when the child has ended and its output has been read.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Err tells how the child ended; nil before that and after a clean exit.
+// Err returns the exit error of the child. It is nil before the end and after a successful exit.
 func (p *Process) Err() error {
 	select {
 	case <-p.done:
@@ -117,7 +117,7 @@ func (p *Process) Err() error {
 	}
 }
 
-// Signal sends a signal; a child that has ended already is not an error.
+// Signal sends a signal. It returns no error if the child has already ended.
 func (p *Process) Signal(sig os.Signal) error {
 	err := p.cmd.Process.Signal(sig)
 	if errors.Is(err, os.ErrProcessDone) {
@@ -126,13 +126,13 @@ func (p *Process) Signal(sig os.Signal) error {
 	return err
 }
 
-// Kill ends the child at once and waits for its end.
+// Kill kills the child and waits for its end.
 func (p *Process) Kill() {
 	_ = p.Signal(os.Kill)
 	<-p.done
 }
 
-// Stop asks the child to end and kills it after the grace time.
+// Stop asks the child to end, and kills it after the grace period.
 func (p *Process) Stop(grace time.Duration) {
 	_ = p.Signal(terminate)
 	timer := time.NewTimer(grace)
@@ -144,11 +144,11 @@ func (p *Process) Stop(grace time.Duration) {
 	}
 }
 
-// Tail returns the last lines that the child printed.
+// Tail returns the last lines that the child has printed.
 func (p *Process) Tail(lines int) string { return p.log.tail(lines) }
 
-// WaitLine waits until the child prints a line that contains text, and returns
-// that line. It fails when ctx ends or the child does.
+// WaitLine waits until the child prints a line that contains text, and returns the line. It returns
+// an error if ctx or the child ends first.
 func (p *Process) WaitLine(ctx context.Context, text string) (string, error) {
 	for from := 0; ; {
 		changed := p.log.changed()

@@ -1,5 +1,5 @@
-// Package proxy puts a TCP proxy in front of a real server, so that a test can
-// take the network away from a client without touching the server or the host.
+// Package proxy provides a TCP proxy for a real server. Tests use it to cut the network of a client
+// without changing the server or the host.
 package proxy
 
 import (
@@ -14,32 +14,32 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
 )
 
-// state is what the proxy does with connections.
+// state is the way in which the proxy handles connections.
 type state int
 
 const (
-	forward   state = iota // bytes pass
-	cut                    // every connection is reset, new ones as well
-	blackhole              // connections stay open and nothing passes
+	forward   state = iota // forwards all data
+	cut                    // resets all existing and new connections
+	blackhole              // keeps connections open but forwards no data
 )
 
-// Proxy listens on one or more loopback ports and forwards each to its own
-// target. All its ports share one state. Methods may be called concurrently.
+// Proxy listens on one or more loopback ports and forwards each to a separate target. All its ports
+// share one state. Its methods may be called concurrently.
 type Proxy struct {
 	listeners []net.Listener
 	wg        sync.WaitGroup
 
 	mu      sync.Mutex
 	state   state
-	changed chan struct{} // closed and replaced at every change of state
+	changed chan struct{} // closed and replaced after each change of state
 	conns   map[net.Conn]struct{}
 	closed  bool
 }
 
-// Route is one port of a proxy. An empty or zero port of Listen means any free one.
+// Route is one port of a proxy. If Listen is empty or has port 0, the proxy uses any free port.
 type Route struct{ Listen, Target string }
 
-// Start listens on all routes.
+// Start starts a proxy that listens on all routes.
 func Start(routes ...Route) (*Proxy, error) {
 	p := start()
 	for _, r := range routes {
@@ -61,11 +61,11 @@ func (p *Proxy) route(l net.Listener, target string) {
 	go p.accept(l, target)
 }
 
-// grpcOffset is the distance of Nacos' gRPC port from the HTTP port.
+// grpcOffset is the difference between Nacos' gRPC port and its HTTP port.
 const grpcOffset = 1000
 
-// StartPair proxies a Nacos server: the HTTP port and, 1000 above it, the gRPC
-// port, which clients derive from the first. The pair is chosen from free ports.
+// StartPair starts a proxy for a Nacos server, with its HTTP port and the gRPC port, which is 1000
+// higher. Clients derive the second port from the first. The proxy uses a free pair of ports.
 func StartPair(targetHost string, httpPort int) (*Proxy, int, error) {
 	http, grpc, err := freeport.ListenPair(grpcOffset)
 	if err != nil {
@@ -79,11 +79,10 @@ func StartPair(targetHost string, httpPort int) (*Proxy, int, error) {
 
 func addr(host string, port int) string { return net.JoinHostPort(host, fmt.Sprint(port)) }
 
-// Addr is the address that route i listens on.
+// Addr returns the address on which route i listens.
 func (p *Proxy) Addr(i int) string { return p.listeners[i].Addr().String() }
 
-// Cut resets every connection and every new one until Resume: a peer that went
-// away and said so.
+// Cut resets all existing and new connections until Resume, like a peer that has closed them.
 func (p *Proxy) Cut() {
 	p.set(cut)
 	p.mu.Lock()
@@ -93,14 +92,14 @@ func (p *Proxy) Cut() {
 	}
 }
 
-// Blackhole keeps connections open and passes nothing until Resume: a network
-// that swallows packets. What was written meanwhile arrives after Resume.
+// Blackhole keeps connections open and forwards no data until Resume, like a network that drops
+// packets. Data that was written in this time arrives after Resume.
 func (p *Proxy) Blackhole() { p.set(blackhole) }
 
-// Resume forwards again. Connections that Cut has ended stay ended.
+// Resume forwards data again. Connections that Cut has reset remain closed.
 func (p *Proxy) Resume() { p.set(forward) }
 
-// Close ends all connections and waits for all goroutines.
+// Close closes all connections and waits for all goroutines.
 func (p *Proxy) Close() {
 	p.mu.Lock()
 	if !p.closed {
@@ -142,7 +141,7 @@ func (p *Proxy) accept(l net.Listener, target string) {
 	}
 }
 
-// track remembers a connection, unless the proxy refuses connections now.
+// track stores a connection. It returns false if the proxy currently refuses connections.
 func (p *Proxy) track(c net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -184,8 +183,8 @@ func (p *Proxy) serve(client net.Conn, target string) {
 	_ = server.Close()
 }
 
-// pass moves bytes one way. At the end it closes the other side's writing half,
-// so that a half-closed connection stays one; after an error it resets both.
+// pass copies data in one direction. At the end of the data it closes the writing side of dst, so
+// that half-closed connections work. After an error it resets both connections.
 func (p *Proxy) pass(dst, src net.Conn) {
 	buf := make([]byte, 32<<10)
 	for {
@@ -211,7 +210,7 @@ func (p *Proxy) pass(dst, src net.Conn) {
 	reset(dst)
 }
 
-// wait returns true when bytes may pass, false when the connection must end.
+// wait blocks while the state is blackhole. It returns false if the connection must be closed.
 func (p *Proxy) wait() bool {
 	for {
 		p.mu.Lock()
@@ -227,7 +226,7 @@ func (p *Proxy) wait() bool {
 	}
 }
 
-// reset closes without the polite goodbye, as a lost peer does.
+// reset closes a connection with a TCP reset, like a lost peer.
 func reset(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0)

@@ -13,7 +13,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// echo answers every byte until the client hangs up.
+// echo starts a server that returns every byte until the client closes the connection.
 func echo(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -56,7 +56,7 @@ func dial(t *testing.T, p *Proxy) net.Conn {
 	return c
 }
 
-// talk sends one word and returns the error of waiting for its echo.
+// talk sends one word and returns the error from waiting for its echo.
 func talk(c net.Conn, patience time.Duration) error {
 	if _, err := c.Write([]byte("ping")); err != nil {
 		return err

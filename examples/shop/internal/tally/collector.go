@@ -10,13 +10,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// AbortWindow is how long after an abort crossings are counted but forgiven.
+// AbortWindow is how long after an abort crossings are allowed. They are still counted.
 const AbortWindow = 3 * time.Second
 
-// maxErrors bounds how many failures are kept in words.
+// maxErrors limits the number of errors whose text is kept.
 const maxErrors = 5
 
-// Collector counts while the release runs. Its methods may be called concurrently.
+// Collector collects the events of a release. Its methods may be called concurrently.
 type Collector struct {
 	mu       sync.Mutex
 	channels Channels
@@ -26,14 +26,15 @@ type Collector struct {
 	messages ledger
 	jobs     jobs
 	aborts   []Span
-	watched  map[string]time.Time // channels in which a request must keep to one colour now, and since when
-	recent   map[string][]bool    // by channel: whether the last requests went to blue
+	watched  map[string]time.Time // channels in which requests must stay on one colour, with the start of this requirement
+	recent   map[string][]bool    // by channel: whether each of the last requests went to blue
 	changes  []time.Time
 	edges    map[pair]*Edge
 	v        Verdict
 }
 
-// NewCollector returns a collector for a shop whose orders should cost price cents.
+// NewCollector returns a collector for a shop in which the correct price of an order is price
+// cents.
 func NewCollector(channels Channels, price int) *Collector {
 	return &Collector{
 		channels: channels, price: price, watched: map[string]time.Time{}, current: map[string]*Sample{}, drained: drains{}, recent: map[string][]bool{},
@@ -42,15 +43,15 @@ func NewCollector(channels Channels, price int) *Collector {
 	}
 }
 
-// Request is one request on its way, from Begin to End.
+// Request is a request between Begin and End.
 type Request struct {
 	start time.Time
 	plain bool
 	steps []*Sample
 }
 
-// Begin notes that a request starts. A plain one comes from the caller that does not use the SDK; it makes no decision,
-// so it is no root.
+// Begin records the start of a request. A plain request comes from the caller without the SDK. It
+// contains no decision and does not count as a root.
 func (c *Collector) Begin(plain bool) *Request {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,7 +68,7 @@ func (c *Collector) Begin(plain bool) *Request {
 	return r
 }
 
-// End notes how the request ended. A request that failed counts for no share.
+// End records the end of a request. A failed request does not count for any share.
 func (c *Collector) End(r *Request, tree *Node, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -101,15 +102,15 @@ func (c *Collector) failed(r *Request, err error) {
 	c.say(r.start.Format("15:04:05.000 ") + err.Error())
 }
 
-// say keeps one of the first failures in words.
+// say keeps the text of an error if there are fewer than maxErrors.
 func (c *Collector) say(text string) {
 	if len(c.v.Errors) < maxErrors {
 		c.v.Errors = append(c.v.Errors, text)
 	}
 }
 
-// Watch says whether requests must keep to one colour in a channel from now on. What begins or ends while they need not
-// is not judged.
+// Watch sets whether requests in a channel must stay on one colour from now on. Requests that start
+// or end while this is off are not checked.
 func (c *Collector) Watch(channel string, on bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -119,13 +120,14 @@ func (c *Collector) Watch(channel string, on bool) {
 	}
 }
 
-// watches reports whether a request that ends now had to keep to one colour in the channel all the while.
+// watches reports whether a request that ends now had to stay on one colour in the channel during
+// its whole duration.
 func (c *Collector) watches(channel string, r *Request) bool {
 	since := c.watched[channel]
 	return !since.IsZero() && !r.start.Before(since)
 }
 
-// judge looks at the part of a request that is in one channel.
+// judge checks the part of a request in one channel.
 func (c *Collector) judge(r *Request, tree *Node, channel string, colors sdk.Live) {
 	if Crossed(colors) {
 		c.crossed(r, tree, channel)
@@ -163,12 +165,12 @@ func (c *Collector) crossed(r *Request, tree *Node, channel string) {
 	}
 }
 
-// inAbort reports whether any of the span is within an abort window.
+// inAbort reports whether the span overlaps an abort window.
 func (c *Collector) inAbort(s Span) bool {
 	return slices.ContainsFunc(c.aborts, func(a Span) bool { return !a.Before(s.Begin) && s.End.After(a.Begin) })
 }
 
-// Aborting notes that an abort begins.
+// Aborting records the start of an abort.
 func (c *Collector) Aborting(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -176,7 +178,8 @@ func (c *Collector) Aborting(t time.Time) {
 	c.v.Aborts++
 }
 
-// Aborted notes that the abort was published: its window ends soon. Later calls change nothing.
+// Aborted records that the abort was published. Its window ends AbortWindow later. Further calls
+// have no effect.
 func (c *Collector) Aborted(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -185,7 +188,7 @@ func (c *Collector) Aborted(t time.Time) {
 	}
 }
 
-// Certified notes that a colour is drained, from now until Reopened.
+// Certified records that a colour is drained from now on, until Reopened.
 func (c *Collector) Certified(channel string, color sdk.Color, t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -193,14 +196,14 @@ func (c *Collector) Certified(channel string, color sdk.Color, t time.Time) {
 	c.v.Certificates++
 }
 
-// Reopened notes that a drained colour may be called again.
+// Reopened records that a drained colour may receive calls again.
 func (c *Collector) Reopened(channel string, color sdk.Color, t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.drained.end(side{channel, color}, t)
 }
 
-// Received notes when a process of the service received calls.
+// Received records the times at which a process of the service has received calls.
 func (c *Collector) Received(service string, color sdk.Color, times []time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -216,21 +219,21 @@ func (c *Collector) Received(service string, color sdk.Color, times []time.Time)
 	}
 }
 
-// Published notes that a rule document was published.
+// Published records the publish of a rule document.
 func (c *Collector) Published(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.changes = append(c.changes, t)
 }
 
-// Reasons sets how often the SDK says that a call crossed, by reason.
+// Reasons sets the number of crossings that the SDK has counted, by reason.
 func (c *Collector) Reasons(byReason map[string]int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.v.Reasons = maps.Clone(byReason)
 }
 
-// Wrong returns how many orders of a version had the wrong total so far.
+// Wrong returns the number of orders with a wrong total for a version.
 func (c *Collector) Wrong(version string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()

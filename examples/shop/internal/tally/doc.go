@@ -1,4 +1,4 @@
-// Package tally is the demo's referee. It is told what happened, as the processes of the shop and the load generator saw
-// it, and says whether the release kept its promises. It asks nothing of the SDK that it judges: which process served
-// which call is read from the replies.
+// Package tally checks whether a release has kept its guarantees. It receives events from the
+// processes of the shop and from the load generator, and returns a verdict. It is independent of
+// the SDK that it checks: the replies show which process has served which call.
 package tally

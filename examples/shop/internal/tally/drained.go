@@ -3,11 +3,11 @@ package tally
 import (
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Span is a stretch of time; an End of zero is open.
+// Span is a period of time. If End is zero, the period has no end.
 type Span struct{ Begin, End time.Time }
 
 // Holds reports whether t is within the span.
@@ -24,7 +24,7 @@ type side struct {
 	color   sdk.Color
 }
 
-// drains remembers since when and until when each side was certified as drained.
+// drains contains the periods in which each side had a certificate.
 type drains map[side][]Span
 
 func (d drains) begin(s side, t time.Time) { d[s] = append(d[s], Span{Begin: t}) }
@@ -35,7 +35,7 @@ func (d drains) end(s side, t time.Time) {
 	}
 }
 
-// holds reports whether the side was certified as drained at the time.
+// holds reports whether the side had a certificate at the given time.
 func (d drains) holds(s side, t time.Time) bool {
 	for _, span := range d[s] {
 		if span.Holds(t) {
@@ -45,7 +45,7 @@ func (d drains) holds(s side, t time.Time) bool {
 	return false
 }
 
-// spans lists the times in which each colour of a channel was drained.
+// spans returns the periods in which the colours of a channel were drained.
 func (d drains) spans(channel string) (all []joblog.Span) {
 	for s, spans := range d {
 		for _, span := range spans {
@@ -57,7 +57,7 @@ func (d drains) spans(channel string) (all []joblog.Span) {
 	return all
 }
 
-// at returns the colours that are drained at the time, by channel.
+// at returns the drained colours at the given time, by channel.
 func (d drains) at(t time.Time) map[string]sdk.Live {
 	out := map[string]sdk.Live{}
 	for s := range d {

@@ -8,18 +8,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Edge is how often a service has called another one, by the colour that was called.
+// Edge counts the calls from one service to another, by the colour of the callee.
 type Edge struct {
 	From, To string
 	Calls    sdk.PerColor[int64]
-	Neutral  int64 // of services without colours
-	Crossed  int64 // from one colour to the other within a channel
+	Neutral  int64 // calls to services without colours
+	Crossed  int64 // cross-colour calls within a channel
 }
 
 type pair struct{ from, to string }
 
-// follow counts the calls of a request that from has begun; watched are those channels
-// in which it had to keep to one colour.
+// follow counts the calls of a request below the node from. watched reports whether the request had
+// to stay on one colour in a channel.
 func (c *Collector) follow(from *Node, to *Node, watched func(channel string) bool) {
 	if c.edges == nil {
 		c.edges = map[pair]*Edge{}
@@ -42,7 +42,7 @@ func (c *Collector) follow(from *Node, to *Node, watched func(channel string) bo
 	}
 }
 
-// Edges returns who has called whom, in a stable order.
+// Edges returns the calls between services, sorted by caller and callee.
 func (c *Collector) Edges() []Edge {
 	c.mu.Lock()
 	defer c.mu.Unlock()

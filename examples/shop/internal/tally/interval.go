@@ -2,11 +2,11 @@ package tally
 
 import "math"
 
-// FamilyError is the chance that a run without any fault is failed by one of its share intervals.
+// FamilyError is the probability that a correct run fails because of any of its share intervals.
 const FamilyError = 1e-4
 
-// Interval is the exact (Clopper-Pearson) confidence interval of a probability after k of n, with the error alpha shared
-// by both sides.
+// Interval returns the exact (Clopper-Pearson) confidence interval of a probability after k
+// successes in n trials. Each side gets half of the error alpha.
 func Interval(k, n int, alpha float64) (low, high float64) {
 	low, high = 0, 1
 	if k > 0 {
@@ -18,7 +18,7 @@ func Interval(k, n int, alpha float64) (low, high float64) {
 	return low, high
 }
 
-// bisect returns the p in [0,1] where below turns from true to false.
+// bisect returns the p in [0,1] at which below changes from true to false.
 func bisect(below func(p float64) bool) float64 {
 	low, high := 0.0, 1.0
 	for range 60 {
@@ -31,7 +31,8 @@ func bisect(below func(p float64) bool) float64 {
 	return (low + high) / 2
 }
 
-// atLeast is the probability of k or more of n. The smaller tail is summed, from its largest term outwards.
+// atLeast returns the probability of at least k successes in n trials. It sums the smaller tail,
+// from its largest term outwards.
 func atLeast(k, n int, p float64) float64 {
 	switch {
 	case k <= 0:
@@ -47,7 +48,7 @@ func atLeast(k, n int, p float64) float64 {
 	return 1 - tail(n-k+1, n, 1-p)
 }
 
-// tail sums P(X = k) + P(X = k+1) + … for a k above the mean, where the terms only fall.
+// tail sums P(X = k) + P(X = k+1) + … for a k above the mean, where the terms decrease.
 func tail(k, n int, p float64) float64 {
 	term := math.Exp(logChoose(n, k) + float64(k)*math.Log(p) + float64(n-k)*math.Log1p(-p))
 	sum, odds := 0.0, p/(1-p)

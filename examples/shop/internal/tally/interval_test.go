@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestInterval compares with values of R's binom.test (Clopper-Pearson) at 95 %, and with the closed form at the ends.
+// TestInterval compares the results with those of R's binom.test (Clopper-Pearson) at 95 %, and
+// with the closed form at the limits.
 func TestInterval(t *testing.T) {
 	for _, c := range []struct {
 		k, n      int
@@ -26,7 +27,7 @@ func TestInterval(t *testing.T) {
 	}
 }
 
-// TestAtLeast compares with sums of exact probabilities.
+// TestAtLeast compares the results with sums of exact probabilities.
 func TestAtLeast(t *testing.T) {
 	for _, p := range []float64{0.001, 0.05, 0.5, 0.93} {
 		const n = 40
@@ -40,7 +41,8 @@ func TestAtLeast(t *testing.T) {
 	}
 }
 
-// TestIntervalCoverage adds up the exact probability of all outcomes whose interval misses the truth: at most alpha.
+// TestIntervalCoverage adds the exact probabilities of all results with an interval that misses the
+// true value. The sum must be at most alpha.
 func TestIntervalCoverage(t *testing.T) {
 	const n, alpha = 200, 0.01
 	for _, p := range []float64{0.02, 0.2, 0.5} {

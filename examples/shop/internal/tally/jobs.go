@@ -4,55 +4,56 @@ import (
 	"errors"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Jobs is what became of the timed job.
+// Jobs contains the results of the timed job.
 type Jobs struct {
-	Fires     int `json:"fires"`     // that were to be begun, each once for each item; 0 if the run was broken off
-	Starts    int `json:"starts"`    // of items
-	Doubles   int `json:"doubles"`   // two at once, or a second start for one fire
-	Missed    int `json:"missed"`    // fires that nobody began
-	OnDrained int `json:"onDrained"` // begun by a process that was drained
-	OldTokens int `json:"oldTokens"` // that did not grow from one start to the next
+	Fires     int `json:"fires"`     // required runs: trigger times multiplied by shards; 0 if the run was interrupted
+	Starts    int `json:"starts"`    // runs that were started
+	Doubles   int `json:"doubles"`   // overlapping runs, or second starts for a trigger time
+	Missed    int `json:"missed"`    // required runs that were not started
+	OnDrained int `json:"onDrained"` // runs that a drained process has started
+	OldTokens int `json:"oldTokens"` // tokens that were not greater than the previous one
 }
 
-// Job describes the timed job. It fires at each multiple of Every since the beginning of 1970.
+// Job describes the timed job. Its trigger times are the multiples of Every since 1970.
 type Job struct {
 	Name    string
-	Service string // whose processes run it
+	Service string // the service that runs it
 	Items   int
 	Every   time.Duration
 }
 
-// Run is an item that began, or was over.
+// Run records that a run of a shard has started or ended.
 type Run struct {
 	joblog.Entry
-	Tree *Node  `json:"tree,omitempty"` // who served its calls; at its end
-	Err  string `json:"err,omitempty"`  // at its end
+	Tree *Node  `json:"tree,omitempty"` // the processes that have served its calls; set at its end
+	Err  string `json:"err,omitempty"`  // set at its end
 }
 
 // jobs is the log of the timed job.
 type jobs struct {
 	Job
 	log         []joblog.Entry
-	newest      time.Time         // fire that was begun
-	begun       map[int]sdk.Color // by item: who began that fire
-	from, until time.Time         // fires between them are judged
+	newest      time.Time         // newest trigger time that was started
+	begun       map[int]sdk.Color // by shard: colour of the process that has started it for newest
+	from, until time.Time         // trigger times between them are checked
 }
 
-// Schedule says that every item of the job has to begin each fire from now on, and keeps to one colour. What ran before,
-// while the shop was starting, may have failed.
+// Schedule starts the check of the job. From now on, every shard must run at each trigger time, and
+// its calls must stay on one colour. Earlier runs may have failed, because the shop was still
+// starting.
 func (c *Collector) Schedule(j Job) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.jobs.Job, c.jobs.from = j, time.Now()
 }
 
-// Settled reports whether all items have begun the newest fire. It is asked until it says yes, and then the shop stops. So
-// no fire needs an excuse: the last one that is judged is the newest at that moment, and those that come later, while the
-// processes end, are owed by nobody.
+// Settled reports whether all shards have started for the newest trigger time. The demo repeats
+// this call until it returns true, and then stops the shop. The last call also sets the end of the
+// check. Later trigger times, at which the processes are stopping, are therefore not checked.
 func (c *Collector) Settled() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -61,7 +62,8 @@ func (c *Collector) Settled() bool {
 	return len(fires) > 0 && fires[len(fires)-1].Equal(c.jobs.newest) && len(c.jobs.begun) == c.jobs.Items
 }
 
-// Ran notes what a process did for the job. The calls of an item are a request like any other.
+// Ran records the runs of a process. The calls of a run are checked like those of any other
+// request.
 func (c *Collector) Ran(process string, color sdk.Color, runs []Run) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -97,7 +99,7 @@ func (j *jobs) add(e joblog.Entry, color sdk.Color) {
 	j.begun[e.Item] = color
 }
 
-// fires lists those that are judged.
+// fires returns the trigger times that are checked.
 func (j *jobs) fires() (all []time.Time) {
 	every := int64(j.Every / time.Second)
 	if every == 0 {
@@ -109,7 +111,8 @@ func (j *jobs) fires() (all []time.Time) {
 	return all
 }
 
-// judge returns the sum at the end, and what was wrong in words. drained are the times in which nothing may begin.
+// judge returns the totals and the descriptions of the problems. drained contains the periods in
+// which no run may start.
 func (j *jobs) judge(drained []joblog.Span) (Jobs, []string) {
 	v := joblog.Check(j.log, joblog.Rules{
 		Fires: map[string][]time.Time{j.Name: j.fires()}, Items: map[string]int{j.Name: j.Items}, Drained: drained,

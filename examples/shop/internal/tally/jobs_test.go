@@ -7,19 +7,19 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const testItems = 2
 
-// shift is a run of the job in fake time; the tests spoil it in one way each.
+// shift is a run of the job in fake time. Each test adds one fault.
 type shift struct {
 	*Collector
 	token int64
 }
 
-// item runs one item for the newest fire. It takes 10 ms.
+// item runs one shard for the newest trigger time. This takes 10 ms.
 func (s *shift) item(number int, color sdk.Color, tree *Node, err string) {
 	s.token++
 	now := time.Now()
@@ -30,7 +30,7 @@ func (s *shift) item(number int, color sdk.Color, tree *Node, err string) {
 	s.Ran("order "+color.String(), color, []Run{run})
 }
 
-// fire waits for the next one and runs all items.
+// fire waits for the next trigger time and runs all shards.
 func (s *shift) fire(color sdk.Color) {
 	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 	for i := range testItems {
@@ -43,8 +43,8 @@ func TestJobs(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		spoil func(*shift)
-		want  Jobs   // beside the fires and starts of the good run
-		fails string // part of the failure; "": none
+		want  Jobs   // in addition to the runs of the correct case
+		fails string // part of the failure, or "" for none
 	}{
 		{"good", func(*shift) {}, Jobs{}, ""},
 		{"a fire that nobody began", func(*shift) { time.Sleep(time.Second) }, Jobs{Fires: 2, Missed: 2}, "2 items of the job were not begun"},
@@ -96,7 +96,8 @@ func TestJobs(t *testing.T) {
 	}
 }
 
-// judge compares the verdict: the good run has two fires of two items, and one start before.
+// judge compares the verdict. The correct case has two trigger times for two shards, and one
+// earlier start.
 func (s *shift) judge(t *testing.T, want Jobs, fails string) {
 	t.Helper()
 	want.Fires += 4
@@ -113,7 +114,8 @@ func (s *shift) judge(t *testing.T, want Jobs, fails string) {
 	}
 }
 
-// TestSettled: the run ends after a whole fire, and later ones are owed by nobody.
+// TestSettled checks that Settled waits until all shards have started, and that later trigger times
+// are not checked.
 func TestSettled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &shift{Collector: NewCollector(testChannels, testPrice)}

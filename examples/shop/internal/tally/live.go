@@ -6,23 +6,23 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// recentRoots is how many requests the live share looks back.
+// recentRoots is the number of requests in the live share.
 const recentRoots = 500
 
-// Live is a moment of a run, for the view.
+// Live is the current state of a run, for the view.
 type Live struct {
 	Roots, Plain, Calls, Failed int
 	Crossings                   Crossings
 	Reasons                     map[string]int64
 	OnDrained                   int
 	Wrong                       int
-	Drained                     map[string]sdk.Live // by channel: the colours that are certified as drained
+	Drained                     map[string]sdk.Live // by channel: colours that have a certificate
 	Blue                        map[string]float64  // by channel: blue's part of the last roots
 	Step                        map[string]StepLive
-	Items                       sdk.PerColor[int] // of the job's newest fire: who began them
+	Items                       sdk.PerColor[int] // shards of the newest trigger time, by the colour that has started them
 }
 
-// StepLive is how far the open sample of a channel is.
+// StepLive is the state of the current sample of a channel.
 type StepLive struct {
 	Step  string
 	Want  sdk.PerColor[int]
@@ -30,7 +30,7 @@ type StepLive struct {
 	Blue  float64
 }
 
-// Live returns the present moment.
+// Live returns the current state.
 func (c *Collector) Live() Live {
 	c.mu.Lock()
 	defer c.mu.Unlock()

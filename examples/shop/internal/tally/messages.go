@@ -8,25 +8,25 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Messages is what became of the messages.
+// Messages contains the results of the messages.
 type Messages struct {
 	Sent      int `json:"sent"`      // confirmed by the broker
-	Plain     int `json:"plain"`     // of them by the producer that does not use the SDK
-	Handled   int `json:"handled"`   // each once for each subscriber
+	Plain     int `json:"plain"`     // part of Sent: from the producer without the SDK
+	Handled   int `json:"handled"`   // counted once for each subscriber
 	Lost      int `json:"lost"`      // not handled by a subscriber
 	TwoOwners int `json:"twoOwners"` // handled by two groups of one subscriber
-	OnDrained int `json:"onDrained"` // handled by a process that was drained
-	Repeated  int `json:"repeated"`  // handled again by the same group, as RocketMQ may deliver them
+	OnDrained int `json:"onDrained"` // handled by a drained process
+	Repeated  int `json:"repeated"`  // handled again by the same group, which RocketMQ allows
 }
 
 // Delivery is one message in one handler.
 type Delivery struct {
 	Key   string
 	Group string
-	At    time.Time // when the handler began
+	At    time.Time // start of the handler
 }
 
-// ledger is which groups of which subscriber have handled which message.
+// ledger records which groups of each subscriber have handled which messages.
 type ledger struct {
 	subscribers []string
 	sent        map[string]bool
@@ -42,14 +42,15 @@ func newLedger(subscribers []string) ledger {
 	return l
 }
 
-// Subscribers says which services get every message. It is called before anything is counted.
+// Subscribers sets the services that must receive every message. Call it before all other methods
+// for messages.
 func (c *Collector) Subscribers(names ...string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.messages = newLedger(names)
 }
 
-// Sent notes messages that the broker has confirmed.
+// Sent records messages that the broker has confirmed.
 func (c *Collector) Sent(keys []string, plain bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -62,7 +63,7 @@ func (c *Collector) Sent(keys []string, plain bool) {
 	}
 }
 
-// Handled notes messages that a process of the service has handled.
+// Handled records messages that a process of the service has handled.
 func (c *Collector) Handled(service string, color sdk.Color, all []Delivery) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -85,7 +86,7 @@ func (c *Collector) Handled(service string, color sdk.Color, all []Delivery) {
 	}
 }
 
-// Delivered reports whether every message that was sent has been handled by every subscriber.
+// Delivered reports whether every subscriber has handled every message.
 func (c *Collector) Delivered() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -103,7 +104,7 @@ func (l *ledger) lost() (n int) {
 	return n
 }
 
-// result is the sum at the end.
+// result returns the totals at the end.
 func (l *ledger) result() Messages {
 	m := l.sum
 	m.Lost = l.lost()

@@ -16,7 +16,7 @@ func TestMessages(t *testing.T) {
 	at := func(key, group string, after time.Duration) []Delivery {
 		return []Delivery{{Key: key, Group: group, At: start.Add(after)}}
 	}
-	c.Handled("stock", sdk.Blue, at("a", "stock__blue", 0)) // before it is known as sent
+	c.Handled("stock", sdk.Blue, at("a", "stock__blue", 0)) // before Sent
 	c.Sent([]string{"a", "b"}, false)
 	c.Sent([]string{"c"}, true)
 	c.Handled("mail", sdk.Neutral, at("a", "mail", 0))

@@ -6,27 +6,27 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// MinRoots is the least number of requests that a share is judged by.
+// MinRoots is the minimum number of requests to check a share.
 const MinRoots = 2000
 
-// Sample is how the roots of one step were split in one channel.
+// Sample contains the split of the roots in one channel during one step.
 type Sample struct {
 	Step    string            `json:"step"`
 	Channel string            `json:"channel"`
 	Want    sdk.PerColor[int] `json:"want"`
 	Roots   int               `json:"roots"`
 	Blue    int               `json:"blue"`
-	Low     float64           `json:"low"`  // of blue's part; filled in by Judge
-	High    float64           `json:"high"` // of blue's part; filled in by Judge
-	open    int               // requests that began in this step and are not over
+	Low     float64           `json:"low"`  // lower limit of blue's part; set by Judge
+	High    float64           `json:"high"` // upper limit of blue's part; set by Judge
+	open    int               // in-flight requests that started in this step
 }
 
-// WantBlue is blue's part of the wanted share, in [0,1].
+// WantBlue returns blue's part of the expected share, in [0,1].
 func (s *Sample) WantBlue() float64 {
 	return float64(s.Want.Blue) / float64(s.Want.Blue+s.Want.Green)
 }
 
-// PartBlue is the measured part of blue; 0 for an empty sample.
+// PartBlue returns the measured part of blue, or 0 for an empty sample.
 func (s *Sample) PartBlue() float64 {
 	if s.Roots == 0 {
 		return 0
@@ -34,8 +34,8 @@ func (s *Sample) PartBlue() float64 {
 	return float64(s.Blue) / float64(s.Roots)
 }
 
-// Judge fills in the interval and returns why the sample fails, or "". The error alpha is the chance that it fails
-// although the share is exactly as wanted.
+// Judge sets the interval. It returns the reason why the sample fails, or "". alpha is the
+// probability that it fails although the share is correct.
 func (s *Sample) Judge(alpha float64) string {
 	s.Low, s.High = Interval(s.Blue, s.Roots, alpha)
 	switch want := s.WantBlue(); {
@@ -48,7 +48,8 @@ func (s *Sample) Judge(alpha float64) string {
 	return ""
 }
 
-// judgeSamples judges all samples within the family's error.
+// judgeSamples checks all samples. The probability that any of them fails wrongly is at most
+// FamilyError.
 func judgeSamples(samples []*Sample) (failures []string) {
 	for _, s := range samples {
 		if f := s.Judge(FamilyError / float64(len(samples))); f != "" {
@@ -58,7 +59,8 @@ func judgeSamples(samples []*Sample) (failures []string) {
 	return failures
 }
 
-// OpenStep begins the sample of a step in a channel: requests that begin from now on count for it.
+// OpenStep starts the sample of a step in a channel. It contains the requests that start from now
+// on.
 func (c *Collector) OpenStep(step, channel string, want sdk.PerColor[int]) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,15 +69,15 @@ func (c *Collector) OpenStep(step, channel string, want sdk.PerColor[int]) {
 	c.v.Samples = append(c.v.Samples, s)
 }
 
-// CloseStep ends the sample of a channel: requests that begin from now on do not count for it. The share may be changed
-// once Idle says that those which do are over.
+// CloseStep ends the sample of a channel. Requests that start from now on are not part of it. The
+// share may change when Idle returns true.
 func (c *Collector) CloseStep(channel string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.current, channel)
 }
 
-// Idle reports whether no request of a closed sample is under way.
+// Idle reports whether all requests of closed samples have ended.
 func (c *Collector) Idle() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -94,7 +96,7 @@ func (c *Collector) Sampling(channel string) bool {
 	return c.current[channel] != nil
 }
 
-// Roots returns how many roots the open sample of a channel has.
+// Roots returns the number of roots in the open sample of a channel.
 func (c *Collector) Roots(channel string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -7,18 +7,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Node is one process that served one call of a request, and the calls that it made for it. Each process of the shop
-// puts itself into its reply, so that the caller at the top sees the whole tree.
+// Node is a process that has served a call of a request, with the calls that it made for it. Each
+// process adds itself to its reply, so that the first caller receives the whole tree.
 type Node struct {
 	Service string    `json:"s"`
 	Color   sdk.Color `json:"c"`
 	Version string    `json:"v,omitempty"`
 	PID     int       `json:"p"`
-	Total   int       `json:"t,omitempty"` // what an order costs, in cents
+	Total   int       `json:"t,omitempty"` // price of the order in cents
 	Calls   []*Node   `json:"k,omitempty"`
 }
 
-// Encode writes the tree as one line of text.
+// Encode returns the tree as one line of text.
 func (n *Node) Encode() (string, error) {
 	b, err := json.Marshal(n)
 	if err != nil {
@@ -27,7 +27,7 @@ func (n *Node) Encode() (string, error) {
 	return string(b), nil
 }
 
-// Decode reads what Encode wrote.
+// Decode parses the result of Encode.
 func Decode(text string) (*Node, error) {
 	n := &Node{}
 	if err := json.Unmarshal([]byte(text), n); err != nil {
@@ -36,7 +36,7 @@ func Decode(text string) (*Node, error) {
 	return n, nil
 }
 
-// Walk calls visit for the node and everything below it.
+// Walk calls visit for the node and all nodes below it.
 func (n *Node) Walk(visit func(*Node)) {
 	visit(n)
 	for _, c := range n.Calls {
@@ -44,10 +44,11 @@ func (n *Node) Walk(visit func(*Node)) {
 	}
 }
 
-// Channels says which channel each service of the shop belongs to. A service that is not named is in none.
+// Channels contains the channel of each service of the shop. Services without a channel are
+// missing.
 type Channels map[string]string
 
-// Colors returns, for each channel that the request reached, the colours that served it, as a set of sdk.Live.
+// Colors returns the colours that have served the request, by channel.
 func (c Channels) Colors(tree *Node) map[string]sdk.Live {
 	seen := map[string]sdk.Live{}
 	tree.Walk(func(n *Node) {
@@ -58,5 +59,5 @@ func (c Channels) Colors(tree *Node) map[string]sdk.Live {
 	return seen
 }
 
-// Crossed reports whether both colours of one channel served the request.
+// Crossed reports whether both colours of a channel have served the request.
 func Crossed(colors sdk.Live) bool { return colors.Has(sdk.Blue) && colors.Has(sdk.Green) }

@@ -16,7 +16,7 @@ func TestColors(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		tree *Node
-		want map[string]bool // channel → crossed
+		want map[string]bool // whether the request has crossed, by channel
 	}{
 		{"one colour", node("order", sdk.Blue, node("payment", sdk.Blue)), map[string]bool{"shop": false}},
 		{"crossed", node("order", sdk.Blue, node("payment", sdk.Green)), map[string]bool{"shop": true}},

@@ -7,23 +7,23 @@ import (
 	"time"
 )
 
-// Crossings counts requests that both colours of a channel served.
+// Crossings counts requests that both colours of a channel have served.
 type Crossings struct {
-	Outside int `json:"outside"` // not to be excused
+	Outside int `json:"outside"` // not allowed
 	Abort   int `json:"abort"`   // within AbortWindow of an abort
-	Plain   int `json:"plain"`   // from the caller that does not use the SDK
+	Plain   int `json:"plain"`   // from the caller without the SDK
 }
 
-// Verdict is what the run showed.
+// Verdict is the result of a run.
 type Verdict struct {
 	OK           bool             `json:"ok"`
 	Failures     []string         `json:"failures"`
 	Roots        int              `json:"roots"`
 	PlainCalls   int              `json:"plainCalls"`
-	Calls        int              `json:"calls"` // received by the services, all in all
+	Calls        int              `json:"calls"` // calls that all services have received
 	Failed       int              `json:"failed"`
 	Crossings    Crossings        `json:"crossings"`
-	Reasons      map[string]int64 `json:"reasons"` // crossings as the SDK counts them, call by call
+	Reasons      map[string]int64 `json:"reasons"` // crossings that the SDK has counted, by reason; it counts single calls
 	OnDrained    int              `json:"callsOnDrained"`
 	Certificates int              `json:"certificates"`
 	Aborts       int              `json:"aborts"`
@@ -33,22 +33,22 @@ type Verdict struct {
 	Writes       WriteReport      `json:"registryWrites"`
 	Messages     Messages         `json:"messages"`
 	Jobs         Jobs             `json:"jobs"`
-	Errors       []string         `json:"errors"` // the first ones, in words
+	Errors       []string         `json:"errors"` // text of the first errors
 	Seconds      float64          `json:"seconds"`
 }
 
-// Expect is what a complete run of the release must have done.
+// Expect describes a complete run of the release.
 type Expect struct {
 	Certificates int
 	Aborts       int
-	Steps        int    // samples
-	Messages     bool   // producers with and without the SDK have sent some
-	Jobs         bool   // the timed job has run
-	Faulty       string // the version that must have shown wrong totals, and only it
+	Steps        int    // number of samples
+	Messages     bool   // producers with and without the SDK must have sent messages
+	Jobs         bool   // the timed job must have run
+	Faulty       string // the only version that must have had wrong totals
 }
 
-// Verdict judges the run. Writes are all writes of registry records; finished says whether the release came to its end,
-// and why not.
+// Verdict returns the result of the run. writes contains all writes of registry records. finished
+// is the error that has interrupted the release, or nil.
 func (c *Collector) Verdict(expect Expect, writes []Write, took time.Duration, finished error) Verdict {
 	c.mu.Lock()
 	defer c.mu.Unlock()

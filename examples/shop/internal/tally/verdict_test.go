@@ -13,14 +13,14 @@ const testPrice = 42
 
 var testExpect = Expect{Certificates: 1, Aborts: 1, Steps: 1, Faulty: "2"}
 
-// run is a run that goes well; the tests spoil it in one way each.
+// run is a correct run. Each test adds one fault.
 type run struct {
 	*Collector
 	writes []Write
 	ended  error
 }
 
-// goodRun is a release of one step, 1:1, with one abort and one certificate.
+// goodRun returns a release with one step, 1:1, one abort and one certificate.
 func goodRun() *run {
 	r := &run{Collector: NewCollector(testChannels, testPrice)}
 	r.Watch("shop", true)
@@ -36,12 +36,12 @@ func goodRun() *run {
 	r.Received("order", sdk.Blue, []time.Time{time.Now()})
 	r.Aborting(time.Now().Add(-time.Minute))
 	r.Aborted(time.Now().Add(-time.Minute))
-	r.Aborted(time.Now().Add(time.Hour)) // nothing new
+	r.Aborted(time.Now().Add(time.Hour)) // has no effect
 	r.Certified("shop", sdk.Blue, time.Now())
 	return r
 }
 
-// roots sends n requests, every other one on blue.
+// roots sends n requests, alternately to blue and green.
 func (r *run) roots(n int) {
 	for i := range n {
 		color := sdk.Colors[i%2]
@@ -56,7 +56,7 @@ func TestVerdict(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		spoil func(*run)
-		want  string // part of a failure; "": none
+		want  string // part of the failure, or "" for none
 	}{
 		{"good", func(*run) {}, ""},
 		{"failed request", func(r *run) { r.End(r.Begin(false), nil, errors.New("refused")) }, "1 requests failed"},
@@ -118,7 +118,8 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
-// TestStepBoundary: a request counts for the step in which it began, and a step is over when its requests are.
+// TestStepBoundary checks that a request counts for the step in which it started, and that a step
+// ends with the last of its requests.
 func TestStepBoundary(t *testing.T) {
 	c := NewCollector(testChannels, testPrice)
 	c.Watch("shop", true)

@@ -10,20 +10,21 @@ import (
 // Write is one write of a registry record by its owner.
 type Write struct {
 	At     time.Time
-	Record string // what identifies the record in one life of its process
-	Note   string // what was written, for people
+	Record string // identifies the record and the process that has written it
+	Note   string // content of the write, for error messages
 }
 
-// WriteReport says how gentle the release was to the registry.
+// WriteReport contains the load of the release on the registry.
 type WriteReport struct {
 	Records int      `json:"records"`
-	Writes  int      `json:"writes"`  // without each record's first
-	Changes int      `json:"changes"` // rule documents published
-	Extra   []string `json:"extra"`   // records that were written more often than the rules changed
+	Writes  int      `json:"writes"`  // without the first write of each record
+	Changes int      `json:"changes"` // number of published rule documents
+	Extra   []string `json:"extra"`   // records that were written more often than the rules have changed
 }
 
-// JudgeWrites checks that no record was written more than once per rule change. A write may come late, when the next
-// change is out already: a record may save up one change, not more.
+// JudgeWrites checks that each record was written at most once per change of the rules. A write may
+// be so late that the next change has already been published. Each record may therefore catch up on
+// one earlier change, but not more.
 func JudgeWrites(writes []Write, changes []time.Time) WriteReport {
 	r := WriteReport{Changes: len(changes)}
 	byRecord := map[string][]time.Time{}
@@ -43,11 +44,12 @@ func JudgeWrites(writes []Write, changes []time.Time) WriteReport {
 	return r
 }
 
-// bornWithin is how long after its first write a record may still be taken from closed, as every process is born, to what
-// the rules say.
+// bornWithin is how long after its first write a record may be enabled without a change of the
+// rules. Every process registers as disabled first.
 const bornWithin = 10 * time.Second
 
-// extraWrites counts the writes after the first that no change accounts for.
+// extraWrites returns the number of writes that do not belong to a change, except for the first
+// write.
 func extraWrites(times, changes []time.Time) (extra int) {
 	const save = 2
 	credit, next, born := 0, 0, true
@@ -70,7 +72,7 @@ func extraWrites(times, changes []time.Time) (extra int) {
 	return extra
 }
 
-// story lists what was written to a record, and when.
+// story lists the writes of a record with their times.
 func story(record string, writes []Write) string {
 	var b strings.Builder
 	for _, w := range writes {

@@ -1,0 +1,290 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/clients"
+	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
+	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
+	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/registry/pick"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// services lists the services of the channel in the order of their calls.
+var services = []string{"order", "payment", "stock"}
+
+var quiet = slog.New(slog.DiscardHandler)
+
+// fleet contains all processes.
+type fleet struct {
+	dev *devstack.Server
+	dir string
+
+	mu        sync.Mutex
+	byPort    map[uint64]*process
+	processes []*process
+	ports     uint64
+
+	loads           sync.WaitGroup
+	stop            chan struct{}
+	sticky          atomic.Bool // a release is active, and all processes know it
+	requests        atomic.Int64
+	crossed, failed atomic.Int64
+	report          func(format string, args ...any)
+}
+
+// process simulates one process of a service, with separate clients.
+type process struct {
+	fleet  *fleet
+	id     sdk.Identity
+	next   *pick.Service // nil if it calls no service
+	client *sdk.Client
+	tracer *tracing.Tracer
+	naming naming_client.INamingClient
+}
+
+func startFleet(ctx context.Context, n int) (*fleet, error) {
+	dir, err := os.MkdirTemp("", "bluegreen-release-")
+	if err != nil {
+		return nil, err
+	}
+	dev, err := devstack.Start()
+	if err != nil {
+		return nil, err
+	}
+	f := &fleet{dev: dev, dir: dir, byPort: map[uint64]*process{}, stop: make(chan struct{})}
+	var ids []sdk.Identity
+	for i := range n {
+		if i%3 == 2 {
+			ids = append(ids, sdk.Identity{Service: "gateway"})
+			continue
+		}
+		k := i/3*2 + i%3
+		ids = append(ids, sdk.Identity{Service: services[k/2%len(services)], Color: sdk.Colors[k%2], Version: "v1"})
+	}
+	return f, f.startAll(ctx, ids)
+}
+
+// starters is the maximum number of processes that start at the same time.
+const starters = 8
+
+func (f *fleet) startAll(ctx context.Context, ids []sdk.Identity) error {
+	errs, slots := make([]error, len(ids)), make(chan struct{}, starters)
+	var wg sync.WaitGroup
+	for i, id := range ids {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			errs[i] = f.start(ctx, id)
+		})
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}
+
+func (f *fleet) start(_ context.Context, id sdk.Identity) error {
+	f.mu.Lock()
+	f.ports++
+	port := f.ports
+	f.mu.Unlock()
+	dir := filepath.Join(f.dir, fmt.Sprint(port))
+	n, err := nacos.Open(nacos.Config{Address: f.dev.Addr(), CacheDir: dir, LogDir: dir, Logger: quiet})
+	if err != nil {
+		return err
+	}
+	p := &process{fleet: f, id: id}
+	if p.client, err = sdk.NewClient(id, rulestest.SourceOf(f.dev), sdk.WithReporter(n.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(quiet)); err != nil {
+		return err
+	}
+	p.client.OnShutdown(sdk.StopClients, "rules", n.Close)
+	p.tracer = tracing.New(p.client)
+	cfg := constant.ClientConfig{TimeoutMs: 5000, NotLoadCacheAtStart: true, UpdateCacheWhenEmpty: true, CacheDir: dir, LogDir: dir, LogLevel: "error"}
+	servers := []constant.ServerConfig{f.dev.ServerConfig()}
+	if p.naming, err = clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &cfg, ServerConfigs: servers}); err != nil {
+		return err
+	}
+	f.mu.Lock()
+	f.byPort[port] = p
+	f.processes = append(f.processes, p)
+	f.mu.Unlock()
+	decorated := registry.Decorate(p.naming, p.client)
+	if id.Service != "gateway" {
+		instance := vo.RegisterInstanceParam{ServiceName: id.Service, Ip: "127.0.0.1", Port: port}
+		if decorated, err = registry.Follow(p.client, p.naming, []vo.RegisterInstanceParam{instance}, registry.WithServers(servers, cfg)); err != nil {
+			return err
+		}
+	}
+	if next := p.calls(); next != "" {
+		p.next, err = pick.Open(p.tracer, decorated, "", next)
+	}
+	return err
+}
+
+// calls returns the service that the process calls, or "".
+func (p *process) calls() string {
+	if p.id.Service == "gateway" {
+		return services[0]
+	}
+	for i, s := range services[:len(services)-1] {
+		if p.id.Service == s {
+			return services[i+1]
+		}
+	}
+	return ""
+}
+
+// ready waits until all processes have sent reports and converged.
+func (f *fleet) ready(ctx context.Context, s *store.Store) error {
+	for {
+		reports, err := s.Agents(ctx)
+		if err == nil && len(reports) == len(f.processes) {
+			_, err = s.WaitConverged(ctx, channel, 0)
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return errors.Join(context.Cause(ctx), err)
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
+// load sends requests from each gateway until close.
+func (f *fleet) load(ctx context.Context) {
+	for _, p := range f.processes {
+		if p.id.Service != "gateway" {
+			continue
+		}
+		f.loads.Go(func() {
+			for {
+				select {
+				case <-f.stop:
+					return
+				case <-time.After(50 * time.Millisecond):
+				}
+				f.request(ctx, p)
+			}
+		})
+	}
+}
+
+func (f *fleet) request(ctx context.Context, from *process) {
+	ctx, trail := from.tracer.Start(ctx, nil)
+	if trail.Open(from.client.Activity()) {
+		defer trail.Close()
+	}
+	f.requests.Add(1)
+	sticky := f.sticky.Load()
+	var seen []sdk.Color
+	if err := from.call(ctx, &seen); err != nil {
+		f.failed.Add(1)
+	}
+	text := tracing.FromContext(ctx).Text()
+	if !sticky || !f.sticky.Load() {
+		return // the request need not stay on one colour
+	}
+	for _, c := range seen {
+		if c != seen[0] {
+			f.crossed.Add(1)
+			f.report("a request on both colours: %v %s", seen, text)
+			return
+		}
+	}
+}
+
+func (p *process) call(ctx context.Context, seen *[]sdk.Color) error {
+	if p.next == nil {
+		return nil
+	}
+	ctx, call := p.next.Begin(ctx)
+	defer call.End()
+	i, err := call.Pick()
+	if err != nil {
+		return err
+	}
+	p.fleet.mu.Lock()
+	to := p.fleet.byPort[i.Port]
+	p.fleet.mu.Unlock()
+	if to == nil {
+		return fmt.Errorf("no process listens on port %d", i.Port)
+	}
+	text := tracing.FromContext(ctx).Text()
+	*seen = append(*seen, to.id.Color)
+	ctx, trail := to.tracer.Receive(context.Background(), text, text != "")
+	if trail.Open(to.client.Activity()) {
+		defer trail.Close()
+	}
+	time.Sleep(2 * time.Millisecond)
+	return to.call(ctx, seen)
+}
+
+// Deploy implements [run.Deployer]. It replaces the processes of a colour.
+func (f *fleet) Deploy(ctx context.Context, d run.Deployment) error {
+	f.mu.Lock()
+	var old, rest []*process
+	for _, p := range f.processes {
+		if p.id.Color == d.Color {
+			old = append(old, p)
+		} else {
+			rest = append(rest, p)
+		}
+	}
+	f.processes = rest
+	f.mu.Unlock()
+	ids, errs := make([]sdk.Identity, len(old)), make([]error, len(old))
+	var wg sync.WaitGroup
+	for i, p := range old {
+		ids[i] = sdk.Identity{Service: p.id.Service, Color: p.id.Color, Version: "v2"}
+		wg.Go(func() { errs[i] = p.close() })
+	}
+	wg.Wait()
+	return errors.Join(errors.Join(errs...), f.startAll(ctx, ids))
+}
+
+func (p *process) close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	defer cancel()
+	err := p.client.Shutdown(ctx)
+	naming.OneByOne(p.naming.CloseClient)
+	return err
+}
+
+func (f *fleet) close() error {
+	close(f.stop)
+	f.loads.Wait()
+	var wg sync.WaitGroup
+	errs := make([]error, len(f.processes))
+	for i, p := range f.processes {
+		wg.Go(func() { errs[i] = p.close() })
+	}
+	wg.Wait()
+	return errors.Join(errors.Join(errs...), f.dev.Close(), os.RemoveAll(f.dir))
+}
+
+// verdict returns an error if a request has crossed or failed.
+func (f *fleet) verdict(out io.Writer) error {
+	fmt.Fprintf(out, "%d requests, %d on both colours, %d failed\n", f.requests.Load(), f.crossed.Load(), f.failed.Load())
+	if f.crossed.Load()+f.failed.Load() > 0 {
+		return errors.New("a release must not be seen by requests")
+	}
+	return nil
+}

@@ -1,0 +1,108 @@
+// Package grpc contains the code that a gRPC service needs to take part in blue-green releases if
+// it registers in Nacos itself. Copy this file. Use [Receive] in the server, and a [Conn] instead
+// of the caller's *grpc.ClientConn.
+package grpc
+
+import (
+	"context"
+	"net"
+	"strconv"
+	"sync"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/bluegreen-go/bluegreen/registry/pick"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// Receive returns an option for grpc.NewServer. Each unary call continues with the decisions that
+// it carries. Streams need a corresponding stream interceptor.
+func Receive(tracer *tracing.Tracer) grpc.ServerOption {
+	return grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
+		tracer.Wait(ctx)
+		text, found := "", false
+		if values := metadata.ValueFromIncomingContext(ctx, tracing.Key); len(values) > 0 {
+			text, found = values[0], true
+		}
+		ctx, trail := tracer.Receive(ctx, text, found)
+		if trail.Open(tracer.Client().Activity()) {
+			defer trail.Close()
+		}
+		return handler(ctx, req)
+	})
+}
+
+// Conn replaces a *grpc.ClientConn. Generated clients accept it without changes.
+type Conn struct {
+	Service *pick.Service
+	Options []grpc.DialOption
+
+	mu    sync.Mutex
+	conns map[string]*grpc.ClientConn // by address; an idle one closes its connection after half an hour
+}
+
+// Invoke makes a call to an instance of the colour that was decided for its request.
+func (c *Conn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
+	ctx, call := c.Service.Begin(ctx)
+	defer call.End()
+	conn, err := c.pick(call)
+	if err != nil {
+		return err
+	}
+	return conn.Invoke(send(ctx), method, args, reply, opts...)
+}
+
+// NewStream opens a stream. The call ends when the stream ends.
+func (c *Conn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	ctx, call := c.Service.Begin(ctx)
+	conn, err := c.pick(call)
+	if err != nil {
+		call.End()
+		return nil, err
+	}
+	stream, err := conn.NewStream(send(ctx), desc, method, append(opts, grpc.OnFinish(func(error) { call.End() }))...)
+	if err != nil {
+		call.End()
+	}
+	return stream, err
+}
+
+func (c *Conn) pick(call *pick.Call) (*grpc.ClientConn, error) {
+	in, err := call.Pick()
+	if err != nil {
+		return nil, err
+	}
+	address := net.JoinHostPort(in.Ip, strconv.FormatUint(in.Port, 10))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if conn := c.conns[address]; conn != nil {
+		return conn, nil
+	}
+	conn, err := grpc.NewClient("passthrough:///"+address, c.Options...)
+	if err != nil {
+		return nil, err
+	}
+	if c.conns == nil {
+		c.conns = map[string]*grpc.ClientConn{}
+	}
+	c.conns[address] = conn
+	return conn, nil
+}
+
+// send adds the decisions to the outgoing metadata. They are complete only after Pick.
+func send(ctx context.Context) context.Context {
+	if text := tracing.FromContext(ctx).Text(); text != "" {
+		return metadata.AppendToOutgoingContext(ctx, tracing.Key, text)
+	}
+	return ctx
+}
+
+// Close closes all connections.
+func (c *Conn) Close() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, conn := range c.conns {
+		_ = conn.Close()
+	}
+}

@@ -1,0 +1,154 @@
+package grpc
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"os"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/clients"
+	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
+	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/health"
+	"google.golang.org/grpc/health/grpc_health_v1"
+
+	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/registry/pick"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// testEnv contains a Nacos, the rules, and the gRPC servers of the service stock.
+type testEnv struct {
+	t      *testing.T
+	dev    *devstack.Server
+	source *sdk.MemorySource
+	mu     sync.Mutex
+	got    []string // the decisions that the handlers of the servers have seen
+}
+
+func (e *testEnv) client(id sdk.Identity) *sdk.Client {
+	e.t.Helper()
+	client, err := sdk.NewClient(id, e.source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	e.t.Cleanup(func() {
+		if err := client.Shutdown(context.Background()); err != nil {
+			e.t.Error(err)
+		}
+	})
+	return client
+}
+
+func (e *testEnv) naming() naming_client.INamingClient {
+	e.t.Helper()
+	// The client may still write after it was closed, and TempDir would then fail.
+	dir, err := os.MkdirTemp("", "bluegreen-grpc-")
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	e.t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	n, err := clients.NewNamingClient(vo.NacosClientParam{
+		ClientConfig:  &constant.ClientConfig{TimeoutMs: 5000, NotLoadCacheAtStart: true, CacheDir: dir, LogDir: dir, LogLevel: "error"},
+		ServerConfigs: []constant.ServerConfig{e.dev.ServerConfig()},
+	})
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	e.t.Cleanup(n.CloseClient)
+	return n
+}
+
+// serve starts a server of a colour. Its health service knows only the name of the colour.
+func (e *testEnv) serve(color sdk.Color) {
+	e.t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	naming := e.naming()
+	client := e.client(sdk.Identity{Service: "stock", Color: color})
+	srv := grpc.NewServer(Receive(tracing.New(client)), grpc.ChainUnaryInterceptor(
+		func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
+			e.mu.Lock()
+			defer e.mu.Unlock()
+			for _, d := range tracing.FromContext(ctx).Decisions() {
+				e.got = append(e.got, d.Color.String()+" "+string(d.Reason))
+			}
+			return handler(ctx, req)
+		}))
+	status := health.NewServer()
+	status.SetServingStatus(color.String(), grpc_health_v1.HealthCheckResponse_SERVING)
+	grpc_health_v1.RegisterHealthServer(srv, status)
+	go func() { _ = srv.Serve(l) }()
+	client.OnShutdown(sdk.StopRPC, "grpc", func(context.Context) error {
+		srv.Stop()
+		return nil
+	})
+	port := uint64(l.Addr().(*net.TCPAddr).Port)
+	_, err = registry.Follow(client, naming, []vo.RegisterInstanceParam{{ServiceName: "stock", Ip: "127.0.0.1", Port: port}}, registry.WithFarewell(0))
+	if err != nil {
+		e.t.Fatal(err)
+	}
+}
+
+// TestGRPC tests servers and a caller that use Nacos without dubbo-go.
+func TestGRPC(t *testing.T) {
+	source, err := sdk.NewMemorySource(&sdk.Channel{
+		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 1, State: sdk.Active, Services: []string{"stock"},
+		Share: sdk.PerColor[int]{Green: 1}, Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := &testEnv{t: t, dev: devstack.RunT(t), source: source}
+	for _, c := range sdk.Colors {
+		e.serve(c)
+	}
+	naming := e.naming()
+	client := e.client(sdk.Identity{Service: "gateway"})
+	service, err := pick.Open(tracing.New(client), registry.Decorate(naming, client), "", "stock")
+	if err != nil {
+		t.Fatal(err)
+	}
+	conn := &Conn{Service: service, Options: []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}}
+	t.Cleanup(conn.Close)
+	eventually.True(t, "the caller sees both", func() bool { return client.Converged("checkout") })
+
+	stub := grpc_health_v1.NewHealthClient(conn)
+	for range 50 {
+		if _, err := stub.Check(t.Context(), &grpc_health_v1.HealthCheckRequest{Service: "green"}); err != nil {
+			t.Fatalf("a call that is not answered by green: %v", err)
+		}
+	}
+	e.mu.Lock()
+	if len(e.got) != 50 || slices.ContainsFunc(e.got, func(d string) bool { return d != "green carried" }) {
+		t.Errorf("the servers' handlers have %v, want green, carried, in each call", e.got)
+	}
+	e.mu.Unlock()
+
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	stream, err := stub.Watch(ctx, &grpc_health_v1.HealthCheckRequest{Service: "green"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := stream.Recv(); err != nil || got.GetStatus() != grpc_health_v1.HealthCheckResponse_SERVING {
+		t.Fatalf("stream: %v, %v, want it at green", got, err)
+	}
+	count := client.Activity().Counter("checkout")
+	if n := count.InFlight(sdk.Green); n != 1 {
+		t.Errorf("%d under way while the stream is open, want 1", n)
+	}
+	cancel()
+	eventually.True(t, "the stream is over", func() bool { return count.InFlight(sdk.Green) == 0 })
+}

@@ -1,0 +1,156 @@
+// Command suites runs the tests of this module with one Nacos and one RocketMQ that all packages
+// share:
+//
+//	go run ./cmd/suites                      # all packages
+//	go run ./cmd/suites -run TestX ./shop    # any flags and packages of go test
+//
+// All processes run in a private network that contains only a loopback interface. If this machine
+// lacks a requirement of a suite, the suite is skipped; with BLUEGREEN_REQUIRE_REAL=1 it fails
+// instead.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/apache/rocketmq-client-go/v2/rlog"
+
+	"github.com/bluegreen-go/bluegreen/integration/elasticjob"
+	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
+	"github.com/bluegreen-go/bluegreen/integration/internal/shared"
+	"github.com/bluegreen-go/bluegreen/integration/javacaller"
+	"github.com/bluegreen-go/bluegreen/integration/javaprovider"
+	"github.com/bluegreen-go/bluegreen/integration/loopback"
+	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/integration/panel"
+	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/integration/zookeeper"
+)
+
+func main() {
+	rlog.SetLogLevel("error") // otherwise the client prints every connection on standard output
+	os.Exit(loopback.Main(suites(os.Args[1:]), modules,
+		nacos.Prepare, rocketmq.Prepare, zookeeper.Prepare, javacaller.Prepare, javaprovider.Prepare, elasticjob.Prepare, panel.Prepare))
+}
+
+// modules downloads the modules that the tests and their commands need, because the private network
+// has no connection to the outside.
+func modules(ctx context.Context) error {
+	for _, dir := range []string{".", ".."} {
+		cmd := exec.CommandContext(ctx, "go", "list", "-test", "-deps", "./...")
+		cmd.Dir, cmd.Stderr = dir, os.Stderr
+		if err := cmd.Run(); err != nil {
+			return fmt.Errorf("go list in %s: %w", dir, err)
+		}
+	}
+	return nil
+}
+
+// flags are the flags for go test. The servers and processes of two packages use two processors
+// completely. With more packages, clients would lose their connections to an overloaded server.
+var flags = []string{"test", "-vet=off", "-count=1", "-timeout", "40m", "-p", "2", "-parallel", "8"}
+
+// suites contains further arguments of go test.
+type suites []string
+
+// everything selects all packages. The slowest ones start first.
+var everything = suites{"./shop", "./faults", "./jobs", "./dubbogo", "./mqledger", "./..."}
+
+// Run returns the exit code of go test.
+func (s suites) Run() int {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	folder, err := os.MkdirTemp("", "bluegreen-servers-")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "suites:", err)
+		return 1
+	}
+	began := time.Now()
+	end, err := start(ctx, folder)
+	defer end()
+	_, missing := errors.AsType[*javabundle.MissingError](err)
+	if err != nil && (!missing || javabundle.Required()) {
+		fmt.Fprintln(os.Stderr, "suites:", err)
+		return 1
+	}
+	if err == nil {
+		fmt.Printf("the shared servers started in %.0f s\n", time.Since(began).Seconds())
+	}
+	code := s.test(ctx, folder)
+	if missing {
+		warn("SKIPPED: the suites against real servers", err)
+	}
+	if _, err := panel.FindChromium(); err != nil && !javabundle.Required() {
+		warn("SKIPPED: the panel in a browser", err)
+	}
+	return code
+}
+
+// warn prints why tests were skipped, because go test does not show it.
+func warn(what string, why error) {
+	rule := strings.Repeat("!", 78)
+	fmt.Printf("%s\n!! %s\n!! %v\n!! %s=1 makes this a failure.\n%s\n", rule, what, why, javabundle.RequireEnv, rule)
+}
+
+// server is a server that the packages share.
+type server interface {
+	Describe(folder string) error
+	Stop()
+}
+
+// start starts the servers at the same time. end stops those that have started.
+func start(ctx context.Context, folder string) (end func(), err error) {
+	starts := []func() (server, error){
+		func() (server, error) { return nacos.Start(ctx, nacos.Options{}) },
+		func() (server, error) { return rocketmq.Start(ctx, rocketmq.Common()) },
+	}
+	started, errs := make([]server, len(starts)), make([]error, len(starts))
+	var all sync.WaitGroup
+	for i, f := range starts {
+		all.Go(func() {
+			s, err := f()
+			if err == nil {
+				started[i], err = s, s.Describe(folder)
+			}
+			errs[i] = err
+		})
+	}
+	all.Wait()
+	return func() {
+		for _, s := range started {
+			if s != nil {
+				s.Stop()
+			}
+		}
+	}, errors.Join(errs...)
+}
+
+func (s suites) test(ctx context.Context, folder string) int {
+	if len(s) == 0 {
+		s = everything
+	}
+	cmd := exec.CommandContext(ctx, "go", slices.Concat(flags, s)...)
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.Env = append(loopback.Outside(os.Environ()), shared.Env+"="+folder)
+	cmd.SysProcAttr = group() // so that an interrupt also reaches the test binaries
+	cmd.Cancel = func() error { return interrupt(cmd.Process) }
+	cmd.WaitDelay = time.Minute
+	err := cmd.Run()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() > 0 {
+		return exit.ExitCode()
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "suites: go test:", err)
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,95 @@
+// Package dubbogo_test runs the suites of dubbo-go processes with a real Nacos. They also run with
+// the devstack.
+package dubbogo_test
+
+import (
+	"os"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+
+	"github.com/bluegreen-go/bluegreen/integration/internal/proxy"
+	"github.com/bluegreen-go/bluegreen/integration/loopback"
+	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/test/converge"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/leaksuite"
+	"github.com/bluegreen-go/bluegreen/internal/test/regsuite"
+	"github.com/bluegreen-go/bluegreen/internal/test/restarts"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+)
+
+func TestMain(m *testing.M) {
+	dubbotest.Main()
+	os.Exit(loopback.Shared(m, nacos.Prepare))
+}
+
+// TestEveryProcessFollows measures how fast all processes follow changes of the rules.
+func TestEveryProcessFollows(t *testing.T) {
+	target := soak.Pick(
+		converge.Target{Readers: 10, Callers: 2, Plain: 1, Flips: 2, Aborts: 1},
+		converge.Target{Readers: 50, Callers: 6, Plain: 2, Flips: 2, Aborts: 1})
+	target.Addr = nacos.Shared(t).Addr()
+	shares, aborts := converge.Run(t, target)
+	t.Logf("shares\n%saborts\n%s", shares, aborts)
+}
+
+// TestLeaks makes fewer changes than the long form with the devstack, because a push takes half a
+// second with a real Nacos.
+func TestLeaks(t *testing.T) {
+	leaksuite.Run(t, leaksuite.Target{Addr: nacos.Shared(t).Addr(), Changes: 25, Cycles: 3})
+}
+
+// TestRestarts restarts processes under load; no call may fail. The devstack tests both modes in
+// every run.
+func TestRestarts(t *testing.T) {
+	for _, mode := range soak.Pick([]string{dubbotest.Application}, []string{dubbotest.Interface, dubbotest.Application}) {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			restarts.Run(t, restarts.Target{
+				Addr: nacos.Shared(t).Addr(), Mode: mode, Rounds: soak.Pick(1, 50), Group: "RESTARTS_" + mode,
+				NoticeS: 15, // Nacos may notify callers late while other suites run
+			})
+		})
+	}
+}
+
+// outage is how long the connections are cut.
+const outage = 5 * time.Second
+
+// TestRegistration checks that the registrations of processes follow the rules.
+func TestRegistration(t *testing.T) {
+	server := nacos.Shared(t)
+	through, port, err := proxy.StartPair(server.Host(), server.Port())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(through.Close)
+	regsuite.Run(t, regsuite.Target{
+		Addr:     "127.0.0.1:" + strconv.Itoa(port),
+		Server:   constant.ServerConfig{IpAddr: "127.0.0.1", Port: uint64(port)},
+		Restarts: soak.Pick(3, 100), // in each mode
+		Listed:   func(t *testing.T, service string) []model.Instance { return listed(t, server, service) },
+		Cut: func(*testing.T) {
+			through.Cut()
+			<-time.After(outage)
+			through.Resume()
+		},
+	})
+}
+
+func listed(t *testing.T, server *nacos.Server, service string) []model.Instance {
+	t.Helper()
+	list, err := server.AdminList(t.Context(), "DEFAULT_GROUP", service)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out []model.Instance
+	for _, i := range list {
+		out = append(out, model.Instance{Ip: i.IP, Port: uint64(i.Port), Weight: i.Weight, Enable: i.Enabled, Metadata: i.Metadata})
+	}
+	return out
+}

@@ -1,0 +1,129 @@
+package panel
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// withoutGates is added to the plan of a pattern. The default gates observe the services for several
+// seconds before they return a result.
+const withoutGates = "gates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]\n"
+
+// upgrade starts the new code of a colour, as an operator does when the page asks for it.
+func (e *testPanel) upgrade(c sdk.Color) {
+	e.t.Helper()
+	if err := e.Deploy(e.t.Context(), run.Deployment{Services: services, Color: c}); err != nil {
+		e.t.Fatal(err)
+	}
+}
+
+// finished checks that the release has ended with the new code in all processes.
+func (e *testPanel) finished() {
+	e.t.Helper()
+	if doc, err := e.store.Document(e.t.Context(), "checkout"); err != nil || doc.IsActive() {
+		e.t.Errorf("the channel is still active: %+v, %v", doc.Channel, err)
+	}
+	for key, c := range e.clients {
+		if c.Identity().Version != "v2" {
+			e.t.Errorf("%s has the old code", key)
+		}
+	}
+}
+
+// TestFirstRelease begins with a panel without channels. Clicks create a channel, write a plan and
+// perform the release. The new code is bad at first: the release is aborted and continues with a
+// fix. The panel runs the release.
+func TestFirstRelease(t *testing.T) {
+	e := newEmptyPanel(t, web.WithRuns(run.WithPoll(20*time.Millisecond)))
+	p := e.open("/")
+	p.click("create")
+	p.fill("name", "checkout")
+	for _, s := range services {
+		p.click("service-" + s)
+	}
+	p.click("go")
+	p.click("begin")
+	p.click("pattern-stepped")
+	p.click("write")
+	p.wait("the plan of the pattern", at("text")+`?.value.includes("[1, 10, 50]")`)
+	p.fill("text", withoutGates)
+	p.click("look")
+	p.wait("the steps of the edited plan", at("text")+`?.defaultValue.includes("gates:") && `+at("forecast"))
+	p.click("begin")
+	aborted, seen := false, int64(0)
+	for !p.stop(seen) {
+		rec := e.record()
+		seen = rec.Revision
+		step := rec.Step()
+		if step.Phase == plan.Ramping && !aborted {
+			aborted = true
+			p.click("say-abort")
+			p.click("go")
+			p.wait("everything is on the old code", status(run.Aborted))
+			seen = e.record().Revision
+			p.click("say-retry")
+			p.click("go")
+			continue
+		}
+		if step.Kind == plan.Person && step.Phase != plan.Verifying {
+			p.wait("the page asks for the new code", at("blocker-deploy"))
+			e.upgrade(step.Color)
+		}
+		p.click("say-promote")
+		p.click("go")
+	}
+	if !aborted {
+		t.Error("the release was never aborted")
+	}
+	e.finished()
+}
+
+// press presses the button of a move and confirms.
+func (p *page) press(move string) {
+	p.t.Helper()
+	p.click("move-" + move)
+	p.click("go")
+}
+
+// slide sets the share with the slider and the keyboard.
+func (p *page) slide(keys, want string) {
+	p.t.Helper()
+	p.click("move-share")
+	p.wait("the slider", at("slider"))
+	p.eval(at("slider")+".focus()", nil)
+	p.run(chromedp.KeyEvent(keys))
+	p.wait("the number follows the slider", at("percent")+`.value === "`+want+`"`)
+	p.click("go")
+}
+
+// TestReleaseByHand performs a release without a plan. While a step waits for processes, the page
+// offers no next one, so each click waits until the step before it has ended.
+func TestReleaseByHand(t *testing.T) {
+	e := newTestPanel(t)
+	p := e.open("/channels/checkout")
+	p.press("activate")
+	p.press("close-blue")
+	p.wait("blue is drained", at("move-open-blue"))
+	e.upgrade(sdk.Blue)
+	p.press("open-blue")
+	p.press("share-1")
+	p.slide(kb.End, "100")
+	p.press("promote-blue")
+	p.press("close-green")
+	p.wait("green is drained", at("move-open-green"))
+	e.upgrade(sdk.Green)
+	p.press("open-green")
+	p.slide(kb.Home+strings.Repeat(kb.PageUp, 5), "50")
+	p.press("finish")
+	p.wait("the release is over", `document.querySelector("#now.none") && `+at("operation")+`?.innerText.includes("done")`)
+	e.finished()
+}

@@ -1,0 +1,184 @@
+package panel
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// byHand is a plan in which an operator ends each phase. It switches off the default gates, because
+// they observe the services for several seconds before they return a result.
+const byHand = `apiVersion: bluegreen/v1
+channel: checkout
+release: r1
+first: blue
+drain: {steps: [25], manual: true}
+deploy: {manual: true}
+ramp: {steps: [10], manual: true}
+verify: {manual: true}
+balance: {steps: [25], manual: true}
+gates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]
+`
+
+var services = []string{"order", "payment"}
+
+// testPanel contains the panel with an in-memory backend, SDK clients that follow the rules like
+// services, and a runner for releases.
+type testPanel struct {
+	t       *testing.T
+	memory  *store.Memory
+	store   *store.Store
+	options []web.Option
+	address string
+	panel   *web.Panel
+	server  *http.Server
+	served  chan error
+
+	mu      sync.Mutex
+	clients map[string]*sdk.Client // by service and colour
+	boots   int
+}
+
+// newTestPanel returns a panel with the channel checkout.
+func newTestPanel(t *testing.T, opts ...web.Option) *testPanel {
+	t.Helper()
+	e := newEmptyPanel(t, opts...)
+	if _, err := e.store.Create(t.Context(), "checkout", services); err != nil {
+		t.Fatal(err)
+	}
+	return e
+}
+
+// newEmptyPanel returns a panel without channels. The services are running.
+func newEmptyPanel(t *testing.T, opts ...web.Option) *testPanel {
+	t.Helper()
+	t.Parallel()
+	e := &testPanel{t: t, memory: store.NewMemory(), clients: map[string]*sdk.Client{}}
+	e.options = append([]web.Option{web.WithPoll(50 * time.Millisecond), web.WithLogger(slog.New(slog.DiscardHandler))}, opts...)
+	e.store = store.New(e.memory, store.WithAuthor("ann"), store.WithPoll(10*time.Millisecond), store.WithSettle(0), store.WithQuiet(0))
+	t.Cleanup(func() {
+		for _, c := range e.clients {
+			if err := c.Shutdown(context.Background()); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+	for _, service := range services {
+		for _, c := range sdk.Colors {
+			if err := e.start(service, c, "v1"); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	e.serve("127.0.0.1:0")
+	t.Cleanup(func() { e.stop() })
+	return e
+}
+
+// serve starts the server of the panel.
+func (e *testPanel) serve(address string) {
+	e.t.Helper()
+	l, err := new(net.ListenConfig).Listen(e.t.Context(), "tcp", address)
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	if e.panel, err = web.New(e.store, e.options...); err != nil {
+		e.t.Fatal(err)
+	}
+	e.address = "http://" + l.Addr().String()
+	server, served := &http.Server{Handler: e.panel, ReadHeaderTimeout: time.Minute}, make(chan error, 1)
+	e.server, e.served = server, served
+	go func() { served <- server.Serve(l) }()
+}
+
+func (e *testPanel) stop() {
+	e.panel.Close()
+	if err := e.server.Close(); err != nil {
+		e.t.Error(err)
+	}
+	if err := <-e.served; !errors.Is(err, http.ErrServerClosed) {
+		e.t.Error(err)
+	}
+}
+
+func (e *testPanel) start(service string, c sdk.Color, version string) error {
+	e.boots++
+	id := sdk.Identity{Service: service, Color: c, Version: version, Host: "host-" + fmt.Sprint(e.boots%3), PID: 100 + e.boots, Boot: fmt.Sprint("b", e.boots), Start: time.Now()}
+	client, err := sdk.NewClient(id, e.memory, sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""),
+		sdk.WithReporter(e.memory.Reporter()), sdk.WithJitter(func(time.Duration) time.Duration { return 0 }))
+	if err == nil {
+		e.clients[service+"/"+c.String()] = client
+	}
+	return err
+}
+
+// Deploy implements [run.Deployer]. It stops the processes and starts new ones.
+func (e *testPanel) Deploy(ctx context.Context, d run.Deployment) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	version := "v2"
+	if d.Restore {
+		version = "v1"
+	}
+	for _, service := range d.Services {
+		if err := e.clients[service+"/"+d.Color.String()].Shutdown(ctx); err != nil {
+			return err
+		}
+		if err := e.start(service, d.Color, version); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// release starts a release by a plan and runs it until the test ends.
+func (e *testPanel) release(plan string) {
+	e.t.Helper()
+	r := run.NewRunner(e.store, run.WithAuthor("ann"), run.WithDeployer(e), run.WithPoll(20*time.Millisecond))
+	if _, err := r.Begin(e.t.Context(), plan); err != nil {
+		e.t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() {
+		_, err := r.Run(ctx, "checkout")
+		ended <- err
+	}()
+	e.t.Cleanup(func() {
+		cancel()
+		if err := <-ended; err != nil && !errors.Is(err, context.Canceled) {
+			e.t.Errorf("the runner: %v", err)
+		}
+	})
+}
+
+// record returns the current state of the release.
+func (e *testPanel) record() *run.Record {
+	e.t.Helper()
+	rec, err := run.NewRunner(e.store).Get(e.t.Context(), "checkout")
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	return rec
+}
+
+// legal returns the inputs that an operator may currently give to the release, as names of buttons.
+func legal(rec *run.Record) (all []string) {
+	for _, in := range rec.Legal() {
+		all = append(all, "say-"+string(in))
+	}
+	slices.Sort(all)
+	return all
+}

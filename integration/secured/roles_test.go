@@ -1,0 +1,149 @@
+package secured
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+
+	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/test/coordtest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/job"
+	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
+)
+
+// rolesGroup is the group of the rules in this test.
+const rolesGroup = "WITH_ROLES"
+
+// grant creates a user with the script from the documentation, and returns the configuration with
+// which it connects.
+func grant(t *testing.T, s *nacos.Server, kind, user string) sdknacos.Config {
+	t.Helper()
+	const password = "a pass&word"
+	cmd := exec.CommandContext(t.Context(), "sh", filepath.Join("..", "..", "deploy", "nacos", "roles.sh"), kind, user, password)
+	cmd.Env = append(os.Environ(), "NACOS=http://"+s.Addr()+"/nacos", "NACOS_ADMIN="+nacos.Admin, "NACOS_ADMIN_PASSWORD="+nacos.AdminPassword, "GROUP="+rolesGroup)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %v\n%s", cmd.Args, err, out)
+	}
+	return sdknacos.Config{Address: s.Addr(), Group: rolesGroup, Username: user, Password: password, Logger: slog.New(slog.DiscardHandler)}
+}
+
+// TestRoles checks that each role of deploy/nacos/roles.sh has the permissions that it needs, and
+// that a service cannot change the rules.
+func TestRoles(t *testing.T) {
+	t.Parallel()
+	s := nacos.RunT(t, nacos.Options{}.WithLogin(time.Hour))
+	operator, service, viewer := grant(t, s, "operator", "ann"), grant(t, s, "service", "order"), grant(t, s, "viewer", "grafana")
+	desk, process, looks := open(t, operator), open(t, service), open(t, viewer)
+	publish(t, desk, checkout(1, "order"))
+	reads(t, service)
+	eventually.True(t, "the operator sees the report of the process", func() bool {
+		all, err := desk.Agents(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return len(all) == 1
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
+	defer cancel()
+	for _, id := range []string{"bluegreen.goodbye.3", "bluegreen.units.risk.0"} {
+		if err := process.Publish(ctx, id, "a note", ""); err != nil {
+			t.Errorf("a process writes %s: %v", id, err)
+		}
+	}
+	rules, err := looks.Load(ctx, sdk.ChannelDataID("checkout"))
+	if err != nil || rules == "" {
+		t.Fatalf("a viewer reads the rules: %q, %v", rules, err)
+	}
+	for name, n := range map[string]*sdknacos.Nacos{"service": process, "viewer": looks} {
+		if err := n.Swap(ctx, sdk.ChannelDataID("checkout"), rules+"# changed\n", rules); err == nil {
+			t.Errorf("a %s can change the rules", name)
+		}
+	}
+	t.Run("registry", func(t *testing.T) { registers(t, service, operator) })
+	t.Run("jobs", func(t *testing.T) { runsJobs(t, service, operator) })
+}
+
+// runsJobs checks that two processes can share members and claims, and receive notifications.
+func runsJobs(t *testing.T, service, operator sdknacos.Config) {
+	a, b := coordinator(t, service), coordinator(t, service)
+	coordtest.Together(t, a, b, job.Member{ID: "a"}, job.Member{ID: "b"})
+	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
+	defer cancel()
+	const claim = "job.billing.settle.0"
+	if _, err := b.Load(ctx, claim); err != nil { // connects
+		t.Fatal(err)
+	}
+	told := make(chan string, 100)
+	stop, err := b.Watch(claim, func(text string) { told <- text })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stop()
+	if err := a.Publish(ctx, claim, "taken", ""); err != nil {
+		t.Fatal(err)
+	}
+	if got := eventually.Received(t, "the other process is told of the claim", told); got != "taken" {
+		t.Errorf("told of %q", got)
+	}
+	if _, err := coordinator(t, operator).Jobs(ctx); err != nil {
+		t.Errorf("the operator lists jobs: %v", err)
+	}
+}
+
+// registers checks that a service can register instances and that the operator can list them.
+func registers(t *testing.T, service, operator sdknacos.Config) {
+	connect := func(cfg sdknacos.Config) *naming.Client {
+		p, err := cfg.ClientParam(t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		c, err := naming.Open(p.ServerConfigs, *p.ClientConfig)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(c.Close)
+		return c
+	}
+	const record = "providers:x.order::"
+	in := model.Instance{Ip: "10.0.0.1", Port: 20880, Weight: 1, Enable: true, Healthy: true, Ephemeral: true}
+	if ok, err := connect(service).RegisterInstance(record, "DEFAULT_GROUP", in); !ok || err != nil {
+		t.Fatalf("register: %t, %v", ok, err)
+	}
+	desk := connect(operator)
+	eventually.True(t, "the operator sees the instance", func() bool {
+		list, err := desk.Instances("DEFAULT_GROUP", record)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return len(list) == 1
+	})
+	if _, err := desk.Services("DEFAULT_GROUP"); err != nil {
+		t.Errorf("the operator lists services: %v", err)
+	}
+}
+
+func coordinator(t testing.TB, cfg sdknacos.Config) *jobnacos.Coordinator {
+	t.Helper()
+	c, err := jobnacos.Open(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		defer cancel()
+		if err := c.Close(ctx); err != nil {
+			t.Error(err)
+		}
+	})
+	return c
+}

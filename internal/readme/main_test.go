@@ -1,9 +1,0 @@
-package readme
-
-import (
-	"testing"
-
-	"github.com/bluegreen-go/bluegreen/internal/leakcheck"
-)
-
-func TestMain(m *testing.M) { leakcheck.Main(m) }

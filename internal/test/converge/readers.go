@@ -1,0 +1,139 @@
+package converge
+
+import (
+	"bufio"
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// readers are the processes that link only the SDK.
+type readers struct {
+	t    testing.TB
+	mu   sync.Mutex
+	seen []map[int64]time.Time // by reader: when it printed each revision
+	more chan struct{}         // signals a new revision
+	gone chan string           // error of a reader that has ended
+}
+
+// build compiles the reader.
+func build(t testing.TB) string {
+	t.Helper()
+	exe := filepath.Join(t.TempDir(), "reader")
+	out, err := exec.Command("go", "build", "-o", exe, "github.com/bluegreen-go/bluegreen/internal/test/converge/reader").CombinedOutput()
+	if err != nil {
+		t.Fatalf("build the reader: %v\n%s", err, out)
+	}
+	return exe
+}
+
+// startReaders starts n processes. They end with the test.
+func startReaders(t testing.TB, address string, n int) *readers {
+	t.Helper()
+	exe := build(t)
+	r := &readers{t: t, seen: make([]map[int64]time.Time, n), more: make(chan struct{}, 1), gone: make(chan string, n)}
+	for i := range r.seen {
+		r.seen[i] = map[int64]time.Time{}
+		r.start(i, exe, address)
+	}
+	return r
+}
+
+func (r *readers) start(i int, exe, address string) {
+	r.t.Helper()
+	dir := r.t.TempDir()
+	cmd := exec.Command(exe, "-address", address, "-group", group, "-channel", channel,
+		"-service", "converge-reader-"+strconv.Itoa(i), "-dir", dir, "-poll", noPoll.String())
+	cmd.Env = append(os.Environ(), sdk.EnvColor+"=", sdk.EnvVersion+"=", sdk.EnvService+"=")
+	cmd.Dir = dir
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	var log bytes.Buffer
+	cmd.Stderr = &log
+	in, err := cmd.StdinPipe()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		r.t.Fatal(err)
+	}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		r.listen(i, out)
+		if err := cmd.Wait(); err != nil {
+			r.gone <- fmt.Sprintf("reader %d: %v\n%s", i, err, log.String())
+		}
+	}()
+	r.t.Cleanup(func() {
+		_ = in.Close()
+		select {
+		case <-ended:
+		case <-time.After(10 * time.Second):
+			_ = cmd.Process.Kill()
+			<-ended
+		}
+	})
+}
+
+func (r *readers) listen(i int, out io.Reader) {
+	lines := bufio.NewScanner(out)
+	for lines.Scan() {
+		now := time.Now()
+		revision, err := strconv.ParseInt(lines.Text(), 10, 64)
+		if err != nil {
+			continue // a log line
+		}
+		r.mu.Lock()
+		r.seen[i][revision] = now
+		r.mu.Unlock()
+		select {
+		case r.more <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// wait blocks until all readers have printed the revision. It returns the time for each reader.
+func (r *readers) wait(revision int64) []time.Time {
+	r.t.Helper()
+	limit := time.After(eventually.Limit)
+	for {
+		at := r.at(revision)
+		if len(at) == len(r.seen) {
+			return at
+		}
+		select {
+		case <-r.more:
+		case why := <-r.gone:
+			r.t.Fatal(why)
+		case <-limit:
+			r.t.Fatalf("not within %v: all %d readers have revision %d; %d have", eventually.Limit, len(r.seen), revision, len(at))
+		}
+	}
+}
+
+func (r *readers) at(revision int64) (at []time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, seen := range r.seen {
+		if t, ok := seen[revision]; ok {
+			at = append(at, t)
+		}
+	}
+	return at
+}

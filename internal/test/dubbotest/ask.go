@@ -1,0 +1,67 @@
+package dubbotest
+
+import (
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// Stream starts calls to an interface that continue until StopStream. parallel is the number of
+// concurrent callers. Each call belongs to a separate request.
+func (n *Node) Stream(iface, arg string, parallel int) {
+	n.t.Helper()
+	n.command(command{Op: "stream", Iface: iface, Arg: arg, Parallel: parallel})
+}
+
+// Streamed returns the results of the stream so far.
+func (n *Node) Streamed() Result {
+	n.t.Helper()
+	a := n.command(command{Op: "streamed"})
+	return Result{a.Replies, a.Errors}
+}
+
+// StopStream ends the stream and returns its results.
+func (n *Node) StopStream() Result {
+	n.t.Helper()
+	a := n.command(command{Op: "unstream"})
+	return Result{a.Replies, a.Errors}
+}
+
+// Release unblocks all work that waits at the node's gate. It returns the results of the goroutines
+// among it.
+func (n *Node) Release() Result {
+	n.t.Helper()
+	a := n.command(command{Op: "release"})
+	return Result{a.Replies, a.Errors}
+}
+
+// Counts returns the counters of the node's tracer.
+func (n *Node) Counts() tracing.Snapshot {
+	n.t.Helper()
+	a := n.command(command{Op: "counts"})
+	if a.Counts == nil {
+		n.t.Fatal(a.Error)
+	}
+	return *a.Counts
+}
+
+// Crossings returns the number of cross-colour calls of the node with the given reason.
+func (n *Node) Crossings(channel, reason string) (sum int64) {
+	n.t.Helper()
+	for _, c := range n.Counts().Crossings {
+		if c.Channel == channel && string(c.Reason) == reason {
+			sum += c.Count
+		}
+	}
+	return sum
+}
+
+// Verify returns the error of rpc.Installed.Verify in the node, or "".
+func (n *Node) Verify() string {
+	n.t.Helper()
+	return n.command(command{Op: "verify"}).Error
+}
+
+// InstallAgain calls rpc.Install a second time in the node and returns its error.
+func (n *Node) InstallAgain() string {
+	n.t.Helper()
+	return n.command(command{Op: "install"}).Error
+}

@@ -1,0 +1,383 @@
+package dubbotest
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"dubbo.apache.org/dubbo-go/v3"
+	"dubbo.apache.org/dubbo-go/v3/client"
+	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	"dubbo.apache.org/dubbo-go/v3/filter/generic"
+	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
+	dubbolog "dubbo.apache.org/dubbo-go/v3/logger"
+	"dubbo.apache.org/dubbo-go/v3/metadata"
+	"dubbo.apache.org/dubbo-go/v3/protocol"
+	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
+	"dubbo.apache.org/dubbo-go/v3/server"
+
+	gxtime "github.com/dubbogo/gost/time"
+
+	"github.com/bluegreen-go/bluegreen"
+	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/rpc"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// EnvNode contains the configuration of the node. If it is set, the test binary runs as a node.
+const EnvNode = "BLUEGREEN_TEST_NODE"
+
+// Modes of registration.
+const (
+	Interface   = "interface"
+	Application = "application"
+	All         = "all"
+)
+
+// Config configures a node.
+type Config struct {
+	App        string
+	Color      string
+	Lane       string
+	Version    string
+	Registry   string   // host:port
+	RulesGroup string   // group of the rules; "" for the default
+	Mode       string   // mode of registration; "" for Interface
+	Port       int      // port of the triple protocol; needed with Provide
+	Provide    []string // interfaces to provide
+	Consume    []string // interfaces to subscribe to at the start
+	Plain      bool     // without the SDK
+	PollMs     int      // poll interval of the rules; 0 for the default
+	Dir        string   // for caches and logs
+	ReconcileS int      // reconcile interval in seconds; 0 for the default
+	Cluster    string   // cluster strategy of calls; "" for failover
+	Balancer   string   // load balancer of calls; "" for random
+	Retries    int      // retries of calls
+	TimeoutMs  int      // timeout of calls; 0 means 20 s, which is enough on a busy machine
+	LogLevel   string   // log level of dubbo-go; "" for error
+	Quick      bool     // stop without the 3 s in which callers can notice the stop
+	NoticeS    int      // duration of that period in seconds; 0 means 3
+	Service    string   // value of BLUE_GREEN_SERVICE
+	Installed  string   // registry address that Install gets; "" for Registry
+	HTTPPort   int      // port of an HTTP entry; 0 for none
+	TrustHTTP  bool     // the HTTP entry accepts the decisions in its requests
+	YAML       *YAML    // start dubbo-go from a configuration file; nil for the instance API
+	Rules      string   // host:port of the Nacos with the rules; "" for Registry
+	More       []string // further registries, host:port
+	DubboPort  int      // port of the dubbo protocol; needed to provide d. interfaces
+	Params     []string // parameters of its references: key=value
+	Adaptive   bool     // provide with dubbo-go's adaptive service
+	FullWeight int      // weight of the larger share; 0 for the default
+	Traces     string   // host:port that receives spans by OTLP over HTTP; "" for no spans
+	Special    Special  // unusual settings
+	Short      bool     // use bluegreen.Start, which detects the registries itself
+	Env        []string // further environment variables, key=value
+}
+
+// command and answer are sent as one line of JSON each.
+type command struct {
+	ID       int    `json:"id"`
+	Op       string `json:"op"` // call, state, naming, load, usage, follow and others, see node.do
+	Iface    string `json:"iface,omitempty"`
+	Arg      string `json:"arg,omitempty"`
+	N        int    `json:"n,omitempty"`
+	Parallel int    `json:"parallel,omitempty"`
+	Root     bool   `json:"root,omitempty"` // all calls belong to one request
+}
+
+type answer struct {
+	ID      int               `json:"id"`
+	Error   string            `json:"error,omitempty"`
+	Replies map[string]int    `json:"replies,omitempty"`
+	Errors  map[string]int    `json:"errors,omitempty"`
+	State   *sdk.Report       `json:"state,omitempty"`
+	Naming  *registry.Status  `json:"naming,omitempty"`
+	Load    *Load             `json:"load,omitempty"`
+	Usage   *Usage            `json:"usage,omitempty"`
+	Held    *Held             `json:"held,omitempty"`
+	Ago     time.Duration     `json:"ago,omitempty"`
+	Counts  *tracing.Snapshot `json:"counts,omitempty"`
+}
+
+// Main runs the node and exits if this process was started as one. Otherwise it returns
+// immediately.
+func Main() {
+	raw := os.Getenv(EnvNode)
+	if raw == "" {
+		return
+	}
+	var cfg Config
+	if err := json.Unmarshal([]byte(raw), &cfg); err != nil {
+		fmt.Fprintln(os.Stderr, "node:", err)
+		os.Exit(2)
+	}
+	if err := run(cfg); err != nil {
+		fmt.Fprintln(os.Stderr, "node:", err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// node is the state of a node in its own process.
+type node struct {
+	cfg       Config
+	app       *bluegreen.App // only with Short
+	sdk       *sdk.Client
+	tracer    *tracing.Tracer
+	installed *rpc.Installed
+	instance  *dubbo.Instance
+
+	mu       sync.Mutex
+	stopping atomic.Bool
+	stubs    map[string]*client.Connection
+	out      sync.Mutex
+	odd      odd
+	stream   *stream
+	generics map[string]*generic.GenericService
+	asyncs   map[string]*asyncStub
+	talks    []spokenStream
+}
+
+// usesDubbo reports whether the node provides or calls interfaces of the dubbo protocol. With a
+// configuration file, dubbo-go provides its metadata over this protocol.
+func (c *Config) usesDubbo() bool {
+	return c.YAML != nil || slices.ContainsFunc(slices.Concat(c.Provide, c.Consume), func(iface string) bool { return strings.HasPrefix(iface, plainPrefix) })
+}
+
+func run(cfg Config) error {
+	if !cfg.usesDubbo() {
+		gxtime.GetDefaultTimerWheel().Stop() // used by the dubbo protocol; it wakes an idle process 100 times a second
+	}
+	n := &node{cfg: cfg, stubs: map[string]*client.Connection{}, odd: odd{gate: make(chan struct{})},
+		generics: map[string]*generic.GenericService{}, asyncs: map[string]*asyncStub{}}
+	if err := n.start(); err != nil {
+		return err
+	}
+	n.print(answer{}) // signals that the node is ready
+	commands := make(chan command)
+	go read(commands)
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGTERM)
+	for {
+		select {
+		case <-signals:
+			return n.stop()
+		case c, ok := <-commands:
+			if !ok {
+				return n.stop()
+			}
+			go func() { n.print(n.do(c)) }()
+		}
+	}
+}
+
+// read parses the commands on standard input until it is closed.
+func read(commands chan<- command) {
+	defer close(commands)
+	in := bufio.NewScanner(os.Stdin)
+	in.Buffer(nil, 1<<20)
+	for in.Scan() {
+		var c command
+		if json.Unmarshal(in.Bytes(), &c) == nil {
+			commands <- c
+		}
+	}
+}
+
+func (n *node) print(a answer) {
+	n.out.Lock()
+	defer n.out.Unlock()
+	_ = json.NewEncoder(os.Stdout).Encode(a)
+}
+
+func (n *node) start() (err error) {
+	if !n.cfg.Plain {
+		if err := n.install(); err != nil {
+			return err
+		}
+	}
+	if n.cfg.YAML != nil {
+		return n.startFromFile()
+	}
+	if n.instance, err = n.newInstance(); err != nil {
+		return err
+	}
+	for _, iface := range n.cfg.Consume {
+		if _, err := n.stub(iface); err != nil {
+			return err
+		}
+	}
+	if n.cfg.HTTPPort != 0 {
+		if err := n.serveHTTP(); err != nil {
+			return err
+		}
+	}
+	if len(n.cfg.Provide) == 0 {
+		return nil
+	}
+	return n.serve()
+}
+
+func (n *node) timeout() time.Duration {
+	return time.Duration(cmp.Or(n.cfg.TimeoutMs, 20000)) * time.Millisecond
+}
+
+// dialer returns a new client for each reference, because the references of a client share their
+// configuration in dubbo-go v3.3.2, including the protocol.
+func (n *node) dialer() (*client.Client, error) {
+	return n.instance.NewClient(client.WithClientNoCheck(), client.WithClientRetries(n.cfg.Retries), client.WithClientRequestTimeout(n.timeout()))
+}
+
+func (n *node) install() (err error) {
+	opts := []sdk.Option{sdk.WithLastGoodFile(filepath.Join(n.cfg.Dir, "last-good.yaml"))}
+	if n.cfg.PollMs > 0 {
+		opts = append(opts, sdk.WithPollInterval(time.Duration(n.cfg.PollMs)*time.Millisecond))
+	}
+	if n.cfg.Short {
+		if n.app, err = bluegreen.Start(n.cfg.App, bluegreen.WithClient(opts...)); err == nil {
+			n.sdk, n.tracer = n.app.Client(), n.app.Tracer()
+		}
+		return err
+	}
+	n.sdk, err = nacos.Start(n.cfg.App, n.rules(), opts...)
+	if err != nil {
+		return err
+	}
+	n.tracer = tracing.New(n.sdk)
+	var naming []registry.Option
+	if n.cfg.ReconcileS > 0 {
+		naming = append(naming, registry.WithReconcileInterval(time.Duration(n.cfg.ReconcileS)*time.Second))
+	}
+	if n.cfg.FullWeight > 0 {
+		naming = append(naming, registry.WithFullWeight(n.cfg.FullWeight))
+	}
+	registries, err := n.registries()
+	if err != nil {
+		return err
+	}
+	n.installed, err = rpc.Install(n.tracer, registries, append(n.stopOptions(), rpc.WithRegistryOptions(naming...))...)
+	return err
+}
+
+func (n *node) registry() rpc.Registry {
+	address := n.cfg.Installed
+	if address == "" {
+		address = n.cfg.Registry
+	}
+	return rpc.Registry{Address: address, CacheDir: filepath.Join(n.cfg.Dir, "naming"), LogDir: filepath.Join(n.cfg.Dir, "log")}
+}
+
+func (n *node) stopOptions() []rpc.Option {
+	notice := time.Duration(n.cfg.NoticeS) * time.Second
+	if n.cfg.Quick {
+		notice = time.Millisecond
+	}
+	if notice == 0 {
+		return nil
+	}
+	return []rpc.Option{rpc.WithShutdown(graceful_shutdown.WithConsumerUpdateWaitTime(notice))}
+}
+
+func (n *node) newInstance() (*dubbo.Instance, error) {
+	opts := []dubbo.InstanceOption{
+		dubbo.WithName(n.cfg.App),
+		dubbo.WithRemoteMetadata(),
+		dubbo.WithRegistry(n.registryOptions(n.cfg.Registry)...),
+		dubbo.WithMetadataReport(metadata.WithNacos(), metadata.WithAddress(cmp.Or(n.cfg.Special.Metadata, n.cfg.Registry))),
+		dubbo.WithLogger(dubbolog.WithZap(), dubbolog.WithLevel(cmp.Or(n.cfg.LogLevel, "error"))),
+	}
+	opts = append(opts, n.traced()...)
+	for i, address := range n.cfg.More {
+		opts = append(opts, dubbo.WithRegistry(append(n.registryOptions(address), dubboregistry.WithID("more"+strconv.Itoa(i)))...))
+	}
+	if n.cfg.Port != 0 {
+		opts = append(opts, dubbo.WithProtocol(protocol.WithTriple(), protocol.WithIp("127.0.0.1"), protocol.WithPort(n.cfg.Port)))
+	}
+	if n.cfg.DubboPort != 0 {
+		opts = append(opts, dubbo.WithProtocol(protocol.WithDubbo(), protocol.WithIp("127.0.0.1"), protocol.WithPort(n.cfg.DubboPort)))
+	}
+	return dubbo.NewInstance(opts...)
+}
+
+func (n *node) registryOptions(address string) []dubboregistry.Option {
+	reg := []dubboregistry.Option{
+		dubboregistry.WithNacos(), dubboregistry.WithAddress(address),
+		dubboregistry.WithoutUseAsConfigCenter(), dubboregistry.WithoutUseAsMetaReport(),
+	}
+	reg = append(reg, n.cfg.Special.registry(address)...)
+	switch n.cfg.Mode {
+	case Application:
+		return append(reg, dubboregistry.WithRegisterService())
+	case All:
+		return append(reg, dubboregistry.WithRegisterServiceAndInterface())
+	default:
+		return append(reg, dubboregistry.WithRegisterInterface())
+	}
+}
+
+func (n *node) serve() error {
+	var opts []server.ServerOption
+	if n.cfg.Adaptive {
+		opts = append(opts, server.WithServerAdaptiveService())
+	}
+	srv, err := n.instance.NewServer(opts...)
+	if err != nil {
+		return err
+	}
+	for _, iface := range n.cfg.Provide {
+		if err := n.provide(srv, iface); err != nil {
+			return err
+		}
+	}
+	failed := make(chan error, 1)
+	go func() {
+		err := srv.Serve()
+		failed <- err
+		if err != nil && !n.stopping.Load() { // a server that is stopped during its registration always returns an error
+			fmt.Fprintln(os.Stderr, "node: serve:", err)
+			os.Exit(1)
+		}
+	}()
+	return waitListening(cmp.Or(n.cfg.Port, n.cfg.DubboPort), failed)
+}
+
+// over selects the protocol of a service. WithProtocolIDs has no effect in dubbo-go v3.3.2.
+func over(protocol string) server.ServiceOption {
+	return func(o *server.ServiceOptions) { o.Service.ProtocolIDs = []string{protocol} }
+}
+
+// provide registers an interface with the protocol of its prefix.
+func (n *node) provide(srv *server.Server, iface string) error {
+	opts := append(n.cfg.Special.services(), server.WithInterface(iface), over(constant.TriProtocol))
+	switch {
+	case strings.HasPrefix(iface, plainPrefix):
+		return srv.Register(&Spoken{&Echo{n, iface}}, nil, append(opts, over(constant.DubboProtocol))...)
+	case strings.HasPrefix(iface, reflectPrefix):
+		return srv.RegisterService(&Spoken{&Echo{n, iface}}, append(opts, server.WithSerialization(constant.Hessian2Serialization))...)
+	}
+	return srv.Register(&Echo{n, iface}, serviceInfo(iface), opts...)
+}
+
+func (n *node) stop() error {
+	n.stopping.Store(true)
+	if n.sdk == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 40*time.Second)
+	defer cancel()
+	return n.sdk.Shutdown(ctx)
+}

@@ -1,0 +1,68 @@
+package dubbotest
+
+import (
+	"dubbo.apache.org/dubbo-go/v3/client"
+	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
+	"dubbo.apache.org/dubbo-go/v3/server"
+)
+
+// Special contains unusual settings for the registration and the calls of a node. By default all
+// are empty.
+type Special struct {
+	Group, Version string            // of all interfaces that it provides and calls
+	Params         map[string]string // of the interfaces that it provides
+	Direct         map[string]string // URL by interface, for calls without the registry
+	ProvidedBy     string            // applications that provide the called interfaces, as a setting of the references
+	Simplified     bool              // the registry stores only dubbo-go's own parameters
+	ClientName     string            // remote-client-name of the registry
+	Preferred      string            // address of the preferred registry for calls
+	Metadata       string            // address of the metadata report; "" for that of the registry
+}
+
+// references returns the options for a reference.
+func (s *Special) references(iface string) (opts []client.ReferenceOption) {
+	if s.Group != "" {
+		opts = append(opts, client.WithGroup(s.Group))
+	}
+	if s.Version != "" {
+		opts = append(opts, client.WithVersion(s.Version))
+	}
+	if url := s.Direct[iface]; url != "" {
+		opts = append(opts, client.WithURL(url))
+	}
+	if s.ProvidedBy != "" {
+		opts = append(opts, client.WithProvidedBy(s.ProvidedBy))
+	}
+	return opts
+}
+
+// services returns the options for provided services.
+func (s *Special) services() (opts []server.ServiceOption) {
+	if s.Group != "" {
+		opts = append(opts, server.WithGroup(s.Group))
+	}
+	if s.Version != "" {
+		opts = append(opts, server.WithVersion(s.Version))
+	}
+	for k, v := range s.Params {
+		opts = append(opts, server.WithParam(k, v))
+	}
+	return opts
+}
+
+// registry returns the options for the registry at an address.
+func (s *Special) registry(address string) (opts []dubboregistry.Option) {
+	if s.Preferred == address {
+		opts = append(opts, dubboregistry.WithPreferred())
+	}
+	if s.Simplified {
+		opts = append(opts, dubboregistry.WithSimplified())
+	}
+	// The cluster strategy "forking" uses the timeout of the registry, or one second without it.
+	params := map[string]string{constant.TimeoutKey: "20000"}
+	if s.ClientName != "" {
+		params[constant.ClientNameKey] = s.ClientName
+	}
+	return append(opts, dubboregistry.WithParams(params))
+}

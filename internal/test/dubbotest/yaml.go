@@ -1,0 +1,95 @@
+package dubbotest
+
+import (
+	"cmp"
+	"path/filepath"
+	"strconv"
+
+	"dubbo.apache.org/dubbo-go/v3"
+	"dubbo.apache.org/dubbo-go/v3/client"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+
+	"github.com/bluegreen-go/bluegreen/rpc"
+	"github.com/bluegreen-go/bluegreen/rpc/dubboyaml"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+)
+
+// YAML configures a node that starts dubbo-go from a configuration file with dubbo.Load.
+type YAML struct {
+	Text string // content of the file; Config.Provide must name the same interfaces
+	// Told contains the registry addresses that Install gets; nil for those of the file.
+	Told []string
+	// Rules is the host:port of the Nacos with the rules; "" for that of Config.Registry.
+	Rules string
+	// User and Password are for the Nacos with the rules. The file contains those of the registry.
+	User, Password string
+	// CA, Cert, Key and Scheme configure TLS for all connections; "" for no TLS.
+	CA, Cert, Key, Scheme string
+}
+
+// registries returns the registries that Install gets.
+func (n *node) registries() (list []rpc.Registry, err error) {
+	y := n.cfg.YAML
+	if y == nil {
+		list = []rpc.Registry{n.registry()}
+		for i, address := range n.cfg.More {
+			r := list[0]
+			r.Address, r.CacheDir = address, r.CacheDir+strconv.Itoa(i+1)
+			list = append(list, r)
+		}
+		return list, nil
+	}
+	for _, address := range y.Told {
+		list = append(list, rpc.Registry{Address: address})
+	}
+	if list == nil {
+		if list, err = dubboyaml.Registries(dubbo.WithBytes([]byte(y.Text))); err != nil {
+			return nil, err
+		}
+	}
+	for i := range list {
+		r := &list[i]
+		r.CacheDir = filepath.Join(n.cfg.Dir, "naming"+strconv.Itoa(i))
+		r.LogDir = filepath.Join(n.cfg.Dir, "log")
+		r.TLS, r.Scheme = y.tls(), y.Scheme
+	}
+	return list, nil
+}
+
+func (y *YAML) tls() constant.TLSConfig {
+	return constant.TLSConfig{Enable: y.CA != "", CaFile: y.CA, CertFile: y.Cert, KeyFile: y.Key}
+}
+
+// rules returns the configuration of the Nacos with the rules.
+func (n *node) rules() nacos.Config {
+	cfg := nacos.Config{
+		Address: cmp.Or(n.cfg.Rules, n.cfg.Registry), Group: n.cfg.RulesGroup,
+		CacheDir: filepath.Join(n.cfg.Dir, "cache"), LogDir: filepath.Join(n.cfg.Dir, "log"),
+	}
+	if y := n.cfg.YAML; y != nil {
+		cfg.Username, cfg.Password, cfg.TLS, cfg.Scheme = y.User, y.Password, y.tls(), y.Scheme
+		cfg.Address = cmp.Or(y.Rules, cfg.Address)
+	}
+	return cfg
+}
+
+// startFromFile starts dubbo-go with the configuration file.
+func (n *node) startFromFile() error {
+	for _, iface := range n.cfg.Provide {
+		dubbo.SetProviderServiceWithInfo(&Echo{node: n}, serviceInfo(iface))
+	}
+	for _, iface := range n.cfg.Consume {
+		dubbo.SetConsumerServiceWithInfo(&Echo{node: n}, &client.ClientInfo{
+			InterfaceName: iface, MethodNames: []string{Method},
+			ConnectionInjectFunc: func(_ any, conn *client.Connection) { n.stubs[iface] = conn },
+		})
+	}
+	if err := dubbo.Load(dubbo.WithBytes([]byte(n.cfg.YAML.Text))); err != nil {
+		return err
+	}
+	if len(n.cfg.Provide) == 0 {
+		return nil
+	}
+	return waitListening(n.cfg.Port, nil)
+}

@@ -1,0 +1,113 @@
+// Package metertest provides an OpenTelemetry meter that returns the values of observable
+// instruments to tests.
+package metertest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"go.opentelemetry.io/otel/metric"
+	"go.opentelemetry.io/otel/metric/noop"
+)
+
+// ErrRefused is the error for creating the instrument [Meter.Refuse].
+var ErrRefused = errors.New("no such instrument")
+
+// Meter runs the registered callbacks when [Meter.Collect] is called.
+type Meter struct {
+	noop.Meter
+	Refuse string // name of a counter that cannot be created
+
+	callbacks []metric.Callback
+	rows      map[string]*row // by name
+}
+
+type counter struct {
+	noop.Int64ObservableCounter
+	name string
+}
+
+type gauge struct {
+	noop.Int64ObservableGauge
+	name string
+}
+
+type upDown struct {
+	noop.Int64ObservableUpDownCounter
+	name string
+}
+
+// created records an instrument for [Meter.Documented].
+func (m *Meter) created(name, kind, unit string) {
+	if m.rows == nil {
+		m.rows = map[string]*row{}
+	}
+	m.rows[name] = &row{kind: kind, unit: unit, attributes: map[string]bool{}}
+}
+
+// Int64ObservableCounter implements [metric.Meter].
+func (m *Meter) Int64ObservableCounter(name string, opts ...metric.Int64ObservableCounterOption) (metric.Int64ObservableCounter, error) {
+	if name == m.Refuse {
+		return nil, ErrRefused
+	}
+	m.created(name, "counter", metric.NewInt64ObservableCounterConfig(opts...).Unit())
+	return counter{name: name}, nil
+}
+
+// Int64ObservableGauge implements [metric.Meter].
+func (m *Meter) Int64ObservableGauge(name string, opts ...metric.Int64ObservableGaugeOption) (metric.Int64ObservableGauge, error) {
+	m.created(name, "gauge", metric.NewInt64ObservableGaugeConfig(opts...).Unit())
+	return gauge{name: name}, nil
+}
+
+// Int64ObservableUpDownCounter implements [metric.Meter].
+func (m *Meter) Int64ObservableUpDownCounter(name string, opts ...metric.Int64ObservableUpDownCounterOption) (metric.Int64ObservableUpDownCounter, error) {
+	m.created(name, "updowncounter", metric.NewInt64ObservableUpDownCounterConfig(opts...).Unit())
+	return upDown{name: name}, nil
+}
+
+// RegisterCallback implements [metric.Meter].
+func (m *Meter) RegisterCallback(f metric.Callback, _ ...metric.Observable) (metric.Registration, error) {
+	m.callbacks = append(m.callbacks, f)
+	return noop.Registration{}, nil
+}
+
+// Collect returns the current values by name and attributes: "name{key=value,…}", without the
+// prefix "bluegreen.". If several callbacks observe the same key, it adds the values, as the
+// OpenTelemetry SDK does.
+func (m *Meter) Collect(ctx context.Context) (map[string]int64, error) {
+	o := &observer{seen: map[string]int64{}, rows: m.rows}
+	var errs []error
+	for _, f := range m.callbacks {
+		errs = append(errs, f(ctx, o))
+	}
+	return o.seen, errors.Join(errs...)
+}
+
+type observer struct {
+	noop.Observer
+	seen map[string]int64
+	rows map[string]*row
+}
+
+func (o *observer) ObserveInt64(i metric.Int64Observable, n int64, opts ...metric.ObserveOption) {
+	name := ""
+	switch i := i.(type) {
+	case counter:
+		name = i.name
+	case gauge:
+		name = i.name
+	case upDown:
+		name = i.name
+	}
+	set := metric.NewObserveConfig(opts).Attributes()
+	var attrs []string
+	for _, kv := range set.ToSlice() {
+		key := strings.TrimPrefix(string(kv.Key), "bluegreen.")
+		attrs = append(attrs, key+"="+kv.Value.String())
+		o.rows[name].attributes[key] = true
+	}
+	o.seen[fmt.Sprintf("%s{%s}", strings.TrimPrefix(name, "bluegreen."), strings.Join(attrs, ","))] += n
+}

@@ -1,0 +1,78 @@
+package readme
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/netresearch/go-cron"
+
+	"github.com/bluegreen-go/bluegreen/job"
+	"github.com/bluegreen-go/bluegreen/job/nacos"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// Jobs is a process with a timed job.
+func Jobs(client *sdk.Client, cfg sdknacos.Config, settle func(context.Context, int, int) error) error {
+	// snippet: jobs
+	shared, err := nacos.Open(cfg) // package job/nacos: how the processes agree who runs what
+	if err != nil {
+		return err
+	}
+	client.OnShutdown(sdk.StopClients, "jobs", shared.Close)
+
+	_, err = job.New(tracing.New(client), "settlement", job.Cron("0 */5 * * * *"), 8,
+		func(ctx context.Context, item job.Item) error {
+			return settle(ctx, item.Number, item.Total) // the calls it makes keep to one colour
+		},
+		job.WithCoordinator(shared))
+	// end snippet
+	return err
+}
+
+// OwnScheduler puts a gate before the jobs of another scheduler.
+func OwnScheduler(client *sdk.Client, c *cron.Cron, report func(context.Context) error) error {
+	// snippet: jobs gate
+	gate := job.NewGate(tracing.New(client), "report")
+
+	_, err := c.AddFunc("@hourly", gate.Func(report)) // robfig/cron and its forks
+	// go-co-op/gocron: gocron.NewTask(gate.Func(report))
+	// end snippet
+	return err
+}
+
+// LaneGate is a gate that opens in a lane, too.
+func LaneGate(client *sdk.Client) *job.Gate {
+	// snippet: jobs lane
+	gate := job.NewGate(tracing.New(client), "probe", job.WithLanes())
+	// end snippet
+	return gate
+}
+
+// Settle is an item that its database protects.
+func Settle(ctx context.Context, item job.Item, exec func(ctx context.Context, query string, args ...any) (rows int64, err error)) error {
+	// snippet: jobs token
+	rows, err := exec(ctx, `UPDATE settlement SET token = ?, done_until = ? WHERE part = ? AND token <= ?`,
+		item.Token, item.Fire, item.Number, item.Token)
+	if err == nil && rows == 0 {
+		slog.WarnContext(ctx, "another process has this part now", "part", item.Number)
+	}
+	// end snippet
+	return err
+}
+
+// JobOptions are for items that take long.
+func JobOptions() []job.Option {
+	return []job.Option{
+		// snippet: jobs options
+		job.WithTimeout(30 * time.Minute),     // an item's context ends then
+		job.WithDrainLimit(10 * time.Minute),  // and this long after its colour was drained
+		job.WithFailover(),                    // begin again what a dead process had begun
+		job.WithMisfirePolicy(job.RunAll),     // what becomes of missed runs, see below
+		job.WithParameters("north", "south"),  // item.Parameter of the items 0 and 1
+		job.WithStartingDeadline(time.Minute), // how late a fire may still begin
+		// end snippet
+	}
+}

@@ -1,0 +1,329 @@
+package sim
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// checker checks the invariants during a run.
+type checker struct {
+	w  *simulation
+	mu sync.Mutex
+
+	violations   []violation
+	requests     map[string]int // by kind
+	crossings    map[string]int // requests that both colours have received, by kind
+	crossers     []*request
+	failures     int
+	edges        int // calls from one colour of the channel to the other without a valid reason
+	after        sdk.PerColor[int]
+	certified    sdk.PerColor[*store.Certificate]
+	certificates int
+	from, until  uint64                      // only requests after from, up to until, are checked; 0 means all
+	shares       map[int64]sdk.PerColor[int] // by revision
+	roots        map[int64]*sdk.PerColor[int]
+	newest       int64 // revision
+	stage        sdk.PerColor[sdk.Stage]
+	writes       map[string]int // by boot ID and revision
+	reports      map[string]int
+	said         map[string]string // content of the reports
+	last         map[string]sdk.Report
+	active       atomic.Bool
+	allowEmpty   bool // instances of a colour die, so requests may leave it
+	allowCross   bool // the step was forced
+}
+
+// violation is a violated invariant.
+type violation struct {
+	rule string // I1, I2, …
+	text string
+}
+
+func newChecker(w *simulation) *checker {
+	return &checker{
+		w: w, requests: map[string]int{}, crossings: map[string]int{}, shares: map[int64]sdk.PerColor[int]{},
+		roots: map[int64]*sdk.PerColor[int]{}, writes: map[string]int{}, reports: map[string]int{}, said: map[string]string{}, last: map[string]sdk.Report{},
+	}
+}
+
+func (c *checker) violate(rule, format string, args ...any) {
+	text := fmt.Sprintf("%7.1f ", c.w.now()) + fmt.Sprintf(format, args...)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.violations = append(c.violations, violation{rule, text})
+}
+
+func (c *checker) locked(f func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	f()
+}
+
+func (c *checker) begun(rq *request) { c.locked(func() { c.requests[rq.kind]++ }) }
+
+func (c *checker) crossed(rq *request) {
+	c.locked(func() {
+		if rq.id <= c.from || c.until > 0 && rq.id > c.until {
+			return
+		}
+		c.crossings[rq.kind]++
+		c.crossers = append(c.crossers, rq)
+	})
+}
+
+// free reports whether requests of a kind may cross. They pass through a process without the SDK or
+// start in one, and are only counted.
+func free(kind string) bool { return kind == "hop" || kind == "plain" }
+
+func (c *checker) failed(rq *request, err error) {
+	c.locked(func() { c.failures++ })
+	c.violate("I6", "request %d (%s) fails: %v\n        %s", rq.id, rq.kind, err, rq.trace())
+}
+
+// picked checks each selection of a caller with the SDK.
+func (c *checker) picked(rq *request, p *process, service string, d sdk.Decision, to []instance) {
+	if d.Refused {
+		c.violate("I6", "%s refuses a call to %s", p.id.Boot, service)
+	}
+	if d.Reason == sdk.Corrected || d.Reason == sdk.Empty {
+		rq.mu.Lock()
+		rq.empty = true
+		rq.mu.Unlock()
+		return
+	}
+	if !inChannel(p.id.Service) || !inChannel(service) || len(to) == 0 || to[0].color == p.id.Color || c.w.cfg.idle && !c.active.Load() {
+		return
+	}
+	c.locked(func() { c.edges++ })
+	c.violate("edge", "request %d (%s): %s calls %s/%s (%s)", rq.id, rq.kind, p.id.Boot, service, to[0].color, d.Reason)
+}
+
+// decided checks the decisions of roots outside the channel.
+func (c *checker) decided(rq *request, ds []sdk.Decision) {
+	d, ok := sdk.Find(ds, channelName)
+	if !ok && c.w.cfg.idle && !c.active.Load() {
+		return
+	}
+	if !ok {
+		c.violate("I1", "request %d (%s) has no decision", rq.id, rq.kind)
+		return
+	}
+	c.locked(func() {
+		n := c.roots[d.Revision]
+		if n == nil {
+			n = &sdk.PerColor[int]{}
+			c.roots[d.Revision] = n
+		}
+		*n = n.With(d.Color, n.Of(d.Color)+1)
+	})
+}
+
+func (c *checker) published(ch *sdk.Channel) {
+	if ch.Name != channelName {
+		return
+	}
+	last := c.w.lastRequest()
+	c.locked(func() {
+		if !ch.IsActive() && c.active.Swap(false) { // from here on, requests need not stay on one colour
+			c.until = last
+		}
+		c.shares[ch.Revision], c.stage, c.newest = ch.Share, ch.Stage, ch.Revision
+		for _, color := range sdk.Colors {
+			if ch.StageOf(color) >= sdk.Registered {
+				c.certified = c.certified.With(color, nil)
+			}
+		}
+	})
+}
+
+// countFromNow excludes all requests that have already started.
+func (c *checker) countFromNow() {
+	from := c.w.lastRequest()
+	c.active.Store(true)
+	c.locked(func() { c.from, c.crossings, c.crossers = from, map[string]int{}, nil })
+}
+
+func (c *checker) event(e store.Event) {
+	if e, ok := e.(store.Certified); ok && e.Certificate.Drained {
+		c.locked(func() {
+			if e.Certificate.Revision != c.newest {
+				return // the certificate is outdated: another operator has published since
+			}
+			c.certified = c.certified.With(e.Certificate.Color, e.Certificate)
+			c.certificates++
+		})
+	}
+}
+
+func (c *checker) isCertified(color sdk.Color) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.certified.Of(color) != nil
+}
+
+func (c *checker) stageOf(color sdk.Color) sdk.Stage {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.stage.Of(color)
+}
+
+// started checks each request that a process of the channel receives.
+func (c *checker) started(rq *request, p *process) {
+	if !c.isCertified(p.id.Color) {
+		return
+	}
+	c.locked(func() { c.after = c.after.With(p.id.Color, c.after.Of(p.id.Color)+1) })
+	c.violate("I3", "request %d (%s) reaches %s after the certificate\n        %s", rq.id, rq.kind, p.id.Boot, rq.trace())
+}
+
+// written checks each write of a registration.
+func (c *checker) written(p *process, before, now vo.RegisterInstanceParam, was bool, left int) {
+	c.w.note("%s writes enabled=%t weight=%g", p.id.Boot, now.Enable, now.Weight)
+	if now.Enable && inChannel(p.id.Service) && c.isCertified(p.id.Color) {
+		c.violate("I3", "%s is visible after the certificate", p.id.Boot)
+	}
+	if was && before.Enable && !now.Enable && left == 0 {
+		c.violate("I6", "%s was the last instance of %s, and disables itself", p.id.Boot, p.id.Service)
+	}
+	if p.client == nil {
+		return
+	}
+	if was && before.Enable == now.Enable && before.Weight == now.Weight && before.Metadata["weight"] == now.Metadata["weight"] {
+		c.violate("I7", "%s writes what is there already", p.id.Boot)
+	}
+	at := revision(p.client.Rules())
+	if ch := p.client.Rules().Channel(channelName); was && before.Enable == now.Enable && (ch == nil || !ch.IsActive()) {
+		at++ // the process takes its weight from neighbours that already know the next revision
+	}
+	key := fmt.Sprintf("%s at revision %d", p.id.Boot, at)
+	c.mu.Lock()
+	c.writes[key]++
+	n := c.writes[key]
+	c.mu.Unlock()
+	if n > 1 {
+		c.violate("I7", "write %d of %s", n, key)
+	}
+}
+
+func revision(r *sdk.Rules) int64 {
+	if ch := r.Channel(channelName); ch != nil {
+		return ch.Revision
+	}
+	return 0
+}
+
+// maxReports is how many reports a process may send for one revision, not counting the last one
+// before it stops. I7 allows two further reports: a change of the blind list (at most one a
+// minute), and a newer index (after a push between that of the channel and that of the index).
+const maxReports = 3
+
+func (c *checker) reported(p *process, r sdk.Report) {
+	ch, _ := r.Of(channelName)
+	key := fmt.Sprintf("%s at revision %d", p.id.Boot, ch.Revision)
+	c.mu.Lock()
+	before := c.last[p.id.Boot]
+	was, _ := before.Of(channelName)
+	c.last[p.id.Boot] = r
+	if len(ch.Blind) == 0 && !r.Leaving && (was.Revision != ch.Revision || before.Index == r.Index || was.Converged != ch.Converged) {
+		c.reports[key]++
+	}
+	n := c.reports[key]
+	c.said[key] += fmt.Sprintf("\n        %7.1f %+v index %d %v", c.w.now(), ch, r.Index, r.Problems)
+	said := c.said[key]
+	c.mu.Unlock()
+	c.w.note("%s reports %d: revision %d converged %d blind %v in flight %v starts %v index %d", p.id.Boot, r.Seq, ch.Revision, ch.Converged, ch.Blind, ch.InFlight, ch.Starts, r.Index)
+	if n > maxReports {
+		c.violate("I7", "report %d of %s:%s", n, key, said)
+	}
+}
+
+// falseAlarm is the probability below which a deviation from the share counts as an error.
+const falseAlarm = 1e-9
+
+// end checks the invariants that need the whole run.
+func (c *checker) end() {
+	c.mu.Lock()
+	crossers := c.crossers
+	c.mu.Unlock()
+	for _, rq := range crossers {
+		if allowed := free(rq.kind) || c.allowCross || c.allowEmpty && rq.empty; !allowed {
+			c.violate("I1", "request %d (%s) crosses:\n        %s", rq.id, rq.kind, rq.trace())
+		}
+	}
+	for rev, n := range c.roots {
+		if p := chance(n.Blue, n.Blue+n.Green, c.shares[rev]); p < falseAlarm {
+			c.violate("I2", "revision %d: %d blue and %d green of share %v (p < %.1g)", rev, n.Blue, n.Green, c.shares[rev], p)
+		}
+	}
+}
+
+// chance returns an upper bound for the probability that the number of blue roots among n deviates
+// from the share at least as far as k does. It is Chernoff's bound, which is valid for every n.
+func chance(k, n int, share sdk.PerColor[int]) float64 {
+	if n == 0 {
+		return 1
+	}
+	p, q := float64(share.Blue)/float64(share.Blue+share.Green), float64(k)/float64(n)
+	term := func(q, p float64) float64 {
+		switch {
+		case q == 0:
+			return 0
+		case p == 0:
+			return math.Inf(1)
+		}
+		return q * math.Log(q/p)
+	}
+	return min(1, 2*math.Exp(-float64(n)*(term(q, p)+term(1-q, 1-p))))
+}
+
+// broke returns the violations of a rule, or all violations if rule is "".
+func (c *checker) broke(rule string) (list []violation) {
+	for _, v := range c.violations {
+		if rule == "" || v.rule == rule {
+			list = append(list, v)
+		}
+	}
+	return list
+}
+
+// maxShown is how many violations of a run are printed.
+const maxShown = 3
+
+// mustHold fails the test if an invariant was violated.
+func (c *checker) mustHold(t *testing.T) {
+	t.Helper()
+	if len(c.violations) == 0 && *flagSeed == 0 {
+		return
+	}
+	for i, v := range c.violations {
+		if i == maxShown {
+			t.Errorf("  and %d more", len(c.violations)-i)
+			break
+		}
+		t.Errorf("%s: %s", v.rule, v.text)
+	}
+	if len(c.violations) > 0 {
+		t.Errorf("replay with: go test ./internal/test/sim -run '^%s$' -sim.seed=%d", t.Name(), c.w.cfg.seed)
+	}
+	if *flagSeed != 0 {
+		t.Logf("journal of seed %d:\n%s\nrequests %v, crossed %v", c.w.cfg.seed, strings.Join(c.w.journal, "\n"), c.requests, c.crossings)
+	}
+}
+
+func writeOldFile(t *testing.T, path string) {
+	t.Helper()
+	old := "index: |\n  apiVersion: bluegreen/v1\n  revision: 1\n  channels: {}\n  owners: {}\nchannels: {}\n"
+	if err := os.WriteFile(path, []byte(old), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,99 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	plans "github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Waits of a release, which are the same for both kinds.
+const (
+	warm   = 20 * time.Second // warm-up time after a deployment
+	accept = 20 * time.Second // time to accept new code
+)
+
+// releasePlan accepts new code with a small share of the traffic.
+const releasePlan = `apiVersion: bluegreen/v1
+channel: %s
+release: r1
+first: blue
+deploy: {command: none}
+ramp: {steps: [5], hold: %v}
+gates: [{name: headroom, headroom: {off: true}}]
+`
+
+// TestReleaseByPlan compares two kinds of release. A plan deploys twice, once for each colour. A
+// rolling release deploys twice for each layer of the call graph. The plan must therefore take at
+// most 7/12 of the time, although it also drains. No request may fail or cross.
+func TestReleaseByPlan(t *testing.T) {
+	var rolling, byPlan time.Duration
+	release := func(script func(*simulation)) {
+		c := directed(closing(1, script))
+		c.idle, c.starters, c.pace, c.kinds = true, false, 30, []string{"gw", "chain", "fan", "random"}
+		run(t, c).mustHold(t)
+	}
+	release(func(w *simulation) {
+		w.check.allowCross = true // without rules, requests need not stay on one colour
+		began := time.Now()
+		for _, layer := range []string{"C", "B", "A"} {
+			for _, color := range sdk.Colors {
+				w.deploy([]string{layer}, color)
+			}
+			time.Sleep(accept)
+		}
+		rolling = time.Since(began)
+	})
+	release(func(w *simulation) {
+		began := time.Now()
+		w.releaseByPlan()
+		byPlan = time.Since(began)
+	})
+	t.Logf("rolling %v, by plan %v", rolling, byPlan)
+	if most := rolling * 7 / 12; byPlan > most {
+		t.Errorf("the release by plan took %v, want at most %v: rolling took %v", byPlan, most, rolling)
+	}
+}
+
+// deploy restarts the processes of a colour and waits for the warm-up time.
+func (w *simulation) deploy(services []string, color sdk.Color) {
+	var all sync.WaitGroup
+	for _, s := range estate() {
+		if s.color == color && strings.Contains(strings.Join(services, " "), s.service) {
+			all.Go(func() { w.restart(s) })
+		}
+	}
+	all.Wait()
+	time.Sleep(warm)
+}
+
+// deployer deploys for a release by plan.
+type deployer struct{ w *simulation }
+
+// Deploy implements plans.Deployer. Requests that started earlier are not checked, because their
+// callers may not know the release yet.
+func (d deployer) Deploy(_ context.Context, what plans.Deployment) error {
+	if !d.w.check.active.Load() {
+		d.w.check.countFromNow()
+	}
+	d.w.deploy(what.Services, what.Color)
+	return nil
+}
+
+func (w *simulation) releaseByPlan() {
+	r := plans.NewRunner(w.store, plans.WithDeployer(deployer{w}), plans.WithObserver(func(c plans.Change) { w.note("%s", c) }))
+	if _, err := r.Begin(w.ctx, fmt.Sprintf(releasePlan, channelName, accept)); err != nil {
+		w.fatal(err)
+		return
+	}
+	rec, err := r.Run(w.ctx, channelName)
+	w.must(err)
+	if rec != nil && rec.State.Status != plans.Completed {
+		w.fatal(fmt.Errorf("the release ended as %s", rec.State.Status))
+	}
+}

@@ -1,0 +1,322 @@
+package sim
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// scenario is a kind of run, with its initial state and the actions of the operator.
+type scenario struct {
+	name string
+	make func(seed uint64) config
+}
+
+// scenarios lists all kinds of runs. A request that passes only processes with the SDK must not
+// cross, unless the config allows it.
+var scenarios = []scenario{
+	{"open", func(seed uint64) config { return opening(seed, (*simulation).open) }},
+	{"open, a process restarts", func(seed uint64) config { return opening(seed, withRestart((*simulation).open)) }},
+	{"open, a process joins with an old file", func(seed uint64) config { return opening(seed, withJoin((*simulation).open)) }},
+	{"open, C-blue starts late", late},
+	{"close", func(seed uint64) config { return closing(seed, (*simulation).close) }},
+	{"release, all callers report", reporting((*simulation).closeAfterActivation)},
+	{"release, some callers do not report", measured((*simulation).closeAfterActivation)},
+	{"release, a process restarts", reporting(withRestart((*simulation).closeAfterActivation))},
+	{"release, a process joins with an old file", reporting(withJoin((*simulation).closeAfterActivation))},
+	{"release, aborted", reporting((*simulation).abortAfterActivation)},
+	{"close, a process restarts", func(seed uint64) config { return closing(seed, withRestart((*simulation).close)) }},
+	{"close, a process joins with an old file", func(seed uint64) config { return closing(seed, withJoin((*simulation).close)) }},
+	{"close, a drained process restarts", func(seed uint64) config { return closing(seed, (*simulation).closeAndRestart) }},
+	{"close, a gateway is cut off", func(seed uint64) config { return closing(seed, (*simulation).closeCutOff) }},
+	{"abort", func(seed uint64) config { return gray(seed, func(w *simulation) { w.abort(false) }) }},
+	{"abort, hard", func(seed uint64) config { return gray(seed, func(w *simulation) { w.abort(true) }) }},
+	{"ramp, all of a colour killed", func(seed uint64) config { return gray(seed, (*simulation).rampAndKill) }},
+	{"shares", func(seed uint64) config { return gray(seed, (*simulation).ramp) }},
+	{"two operators", func(seed uint64) config { return closing(seed, (*simulation).twoOperators) }},
+	{"swap in a hurry", func(seed uint64) config { return closing(seed, (*simulation).swap) }},
+	{"activate", activating},
+}
+
+// opening returns a config that starts with blue at stage out.
+func opening(seed uint64, script func(*simulation)) config {
+	c := closing(seed, script)
+	c.blue, c.share = sdk.Out, sdk.PerColor[int]{Green: 1}
+	return c
+}
+
+// closing returns a config that starts with both colours at stage full.
+func closing(seed uint64, script func(*simulation)) config {
+	return config{
+		seed: seed, blue: sdk.Full, share: sdk.Both(1), starters: true,
+		lossy: seed%2 == 0, slow: 150 * int(seed%4/2), script: script,
+	}
+}
+
+// gray returns a config that starts with a small share on blue.
+func gray(seed uint64, script func(*simulation)) config {
+	c := closing(seed, script)
+	c.blue, c.share = sdk.Consuming, sdk.PerColor[int]{Blue: 1, Green: 3}
+	return c
+}
+
+// wait waits for a number of ticks.
+func (w *simulation) wait(ticks int) { time.Sleep(time.Duration(ticks) * tick) }
+
+// must reports an operation that failed unexpectedly.
+func (w *simulation) must(err error) {
+	if err != nil {
+		w.check.violate("model", "the operator is stopped: %v", err)
+	}
+}
+
+func (w *simulation) open() {
+	_, err := w.store.Open(w.ctx, channelName, sdk.Blue)
+	if err == nil {
+		_, err = w.store.Share(w.ctx, channelName, sdk.PerColor[int]{Blue: 1 + w.random(9), Green: 1 + w.random(9)})
+	}
+	if err == nil {
+		_, err = w.store.Promote(w.ctx, channelName, sdk.Blue)
+	}
+	w.must(err)
+}
+
+func (w *simulation) close() {
+	_, err := w.store.Close(w.ctx, channelName, sdk.Blue)
+	w.must(err)
+	time.Sleep(100 * tick) // the certificate must also stay valid
+}
+
+// measured returns configs that start without a release. Control determines the quiet time from the
+// reports.
+func measured(script func(*simulation)) func(seed uint64) config {
+	return func(seed uint64) config {
+		c := closing(seed, script)
+		c.idle, c.measured = true, true
+		return c
+	}
+}
+
+// reporting is like measured, with callers that all have the SDK.
+func reporting(script func(*simulation)) func(seed uint64) config {
+	return func(seed uint64) config {
+		c := measured(script)(seed)
+		c.kinds = []string{"gw", "gw", "chain", "fan", "fan", "random", "random"}
+		return c
+	}
+}
+
+// activate starts a release as a runner does: it does not wait for earlier requests.
+func (w *simulation) activate() {
+	_, err := w.store.With(store.WithSettle(0)).Activate(w.ctx, channelName, sdk.Release{ID: "r1", Stable: sdk.Green})
+	w.must(err)
+	w.check.countFromNow()
+}
+
+func (w *simulation) closeAfterActivation() {
+	w.activate()
+	w.close()
+}
+
+func (w *simulation) abortAfterActivation() {
+	w.activate()
+	w.abort(false)
+}
+
+func (w *simulation) abort(hard bool) {
+	w.check.allowCross = hard
+	_, err := w.store.Abort(w.ctx, channelName, sdk.Blue, hard)
+	w.must(err)
+	time.Sleep(100 * tick)
+}
+
+// beside runs f and work at the same time and waits for both. f starts after a random delay of up
+// to limit ticks.
+func (w *simulation) beside(limit int, f func(), work func(*simulation)) {
+	var both sync.WaitGroup
+	both.Go(func() {
+		time.Sleep(w.delay(limit))
+		f()
+	})
+	work(w)
+	both.Wait()
+}
+
+// withRestart restarts a random process with the SDK during the work of the operator.
+func withRestart(work func(*simulation)) func(*simulation) {
+	return func(w *simulation) {
+		all := slices.DeleteFunc(estate(), func(s spec) bool { return s.plain })
+		s := all[w.random(len(all))]
+		w.beside(600, func() { w.restart(s) }, work)
+	}
+}
+
+// withJoin adds a process with an old last-good file during the work of the operator.
+func withJoin(work func(*simulation)) func(*simulation) {
+	return func(w *simulation) {
+		s := spec{service: []string{"A", "B", "C"}[w.random(3)], color: sdk.Colors[w.random(2)], n: 3, lastGood: w.oldFile()}
+		w.beside(600, func() { w.start(s) }, work)
+	}
+}
+
+// late returns a config in which blue is opened before C has a blue process.
+func late(seed uint64) config {
+	c := opening(seed, func(w *simulation) {
+		w.beside(400, func() {
+			time.Sleep(200 * tick)
+			for _, s := range w.cfg.skip {
+				w.start(s)
+			}
+		}, (*simulation).open)
+	})
+	c.skip = noBlueC
+	return c
+}
+
+var noBlueC = []spec{{service: "C", color: sdk.Blue, n: 1}, {service: "C", color: sdk.Blue, n: 2}}
+
+// closeAndRestart closes blue and restarts about half of its processes. They must never become
+// visible.
+func (w *simulation) closeAndRestart() {
+	w.close()
+	var all sync.WaitGroup
+	for _, s := range estate() {
+		if s.color == sdk.Blue && w.random(2) == 0 {
+			all.Go(func() { w.restart(s) })
+		}
+	}
+	all.Wait()
+	time.Sleep(200 * tick)
+}
+
+// closeCutOff disconnects a gateway before or shortly after the start of a close. Control must not
+// issue a certificate while the gateway may still send calls.
+func (w *simulation) closeCutOff() {
+	gateway := w.find("gateway-1.")[0]
+	w.beside(100, gateway.cutOff, func(w *simulation) {
+		time.Sleep(w.delay(120))
+		w.closeHeld(gateway)
+	})
+}
+
+func (w *simulation) closeHeld(gone *process) {
+	s := w.store.With(store.WithTimeout(500 * tick))
+	if w.cfg.without.missing {
+		_, err := s.With(store.WithTimeout(5000*tick), store.WithDead(gone.id.Boot)).Close(w.ctx, channelName, sdk.Blue)
+		w.must(err)
+		w.wait(100)
+		return
+	}
+	c, err := s.Close(w.ctx, channelName, sdk.Blue)
+	var wait *store.WaitError
+	switch {
+	case err == nil:
+		w.check.violate("I3", "certified although a gateway is cut off: %v", c.Roster)
+	case !errors.As(err, &wait) || !strings.Contains(err.Error(), "missing"):
+		w.must(err)
+	}
+}
+
+// ramp sets several shares in quick succession.
+func (w *simulation) ramp() {
+	for range 3 + w.random(4) {
+		share := sdk.PerColor[int]{Blue: 1 + w.random(20), Green: 1 + w.random(20)}
+		if _, err := w.store.Share(w.ctx, channelName, share); err != nil {
+			w.must(err)
+		}
+	}
+}
+
+// rampAndKill kills all blue processes during a ramp.
+func (w *simulation) rampAndKill() {
+	w.check.allowEmpty = true
+	kill := func() {
+		for _, p := range w.living() {
+			if p.id.Color == sdk.Blue {
+				p.kill()
+			}
+		}
+	}
+	w.beside(300, kill, func(w *simulation) {
+		_, err := w.store.With(store.WithTimeout(300*tick)).Share(w.ctx, channelName, sdk.PerColor[int]{Blue: 3, Green: 1})
+		var wait *store.WaitError
+		if err != nil && !errors.As(err, &wait) {
+			w.must(err)
+		}
+	})
+	time.Sleep(200 * tick)
+}
+
+// twoOperators lets two independent operators work at the same time.
+func (w *simulation) twoOperators() {
+	bob := w.operator("bob")
+	w.beside(500, func() {
+		for range 3 {
+			w.mayLose(w.meddle(bob))
+		}
+	}, func(w *simulation) {
+		for range 2 {
+			_, err := w.store.Close(w.ctx, channelName, sdk.Blue)
+			w.mayLose(err)
+		}
+	})
+}
+
+// meddle performs a random action of an operator.
+func (w *simulation) meddle(s *store.Store) (err error) {
+	switch w.random(4) {
+	case 0:
+		_, err = s.Share(w.ctx, channelName, sdk.PerColor[int]{Blue: 1 + w.random(5), Green: 1 + w.random(5)})
+	case 1:
+		_, err = s.Abort(w.ctx, channelName, sdk.Blue, false)
+	case 2:
+		_, err = s.Open(w.ctx, channelName, sdk.Blue)
+	case 3:
+		_, err = s.Close(w.ctx, channelName, sdk.Green)
+	}
+	return err
+}
+
+// mayLose accepts the errors that an operator gets after another one was faster.
+func (w *simulation) mayLose(err error) {
+	w.note("the operator gets: %v", err)
+	var rule *store.RuleError
+	if err != nil && !errors.Is(err, sdk.ErrConflict) && !errors.As(err, &rule) {
+		w.must(err)
+	}
+}
+
+// swap aborts blue while another operator aborts green and opens blue again.
+func (w *simulation) swap() {
+	w.check.allowCross = true // hard aborts may break requests
+	bob := w.operator("bob")
+	w.beside(40, func() {
+		_, err := bob.Abort(w.ctx, channelName, sdk.Green, true)
+		w.mayLose(err)
+		_, err = bob.Open(w.ctx, channelName, sdk.Blue)
+		w.mayLose(err)
+		_, err = bob.Abort(w.ctx, channelName, sdk.Green, true)
+		w.mayLose(err)
+	}, func(w *simulation) {
+		_, err := w.store.Abort(w.ctx, channelName, sdk.Blue, true)
+		w.mayLose(err)
+	})
+}
+
+// activating returns a config that starts without a release. Requests that cross before the end of
+// the activation do not count, because they have no decision.
+func activating(seed uint64) config {
+	c := closing(seed, func(w *simulation) {
+		_, err := w.store.Activate(w.ctx, channelName, sdk.Release{ID: "r1", Stable: sdk.Green})
+		w.must(err)
+		w.check.countFromNow()
+		time.Sleep(200 * tick)
+	})
+	c.idle = true
+	return c
+}

@@ -1,0 +1,79 @@
+package layering
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const module = "github.com/bluegreen-go/bluegreen"
+
+// pkg is one package of the module with the packages that it links. Test files are not included,
+// because tests may use any package.
+type pkg struct {
+	path    string   // import path below the module: "sdk/nacos"
+	imports []string // imports in its own source
+	deps    []string // all dependencies, including transitive ones
+}
+
+// graph returns the packages of the module. For a package that does not compile, it contains the
+// available data.
+func graph(t *testing.T) []pkg {
+	t.Helper()
+	cmd := exec.Command("go", "list", "-e", "-json=ImportPath,Imports,Deps", "./...")
+	cmd.Dir = "../.."
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("go list: %v\n%s", err, stderr.String())
+	}
+	var pkgs []pkg
+	for dec := json.NewDecoder(bytes.NewReader(out)); ; {
+		var p struct {
+			ImportPath    string
+			Imports, Deps []string
+		}
+		err := dec.Decode(&p)
+		if errors.Is(err, io.EOF) {
+			return pkgs
+		}
+		if err != nil {
+			t.Fatalf("go list: %v", err)
+		}
+		pkgs = append(pkgs, pkg{ours(p.ImportPath), short(p.Imports), short(p.Deps)})
+	}
+}
+
+// ours removes the module's path from an import path. It returns "/sdk" for a package of this
+// module and "/" for the module's root package. Import paths of other modules never begin with a
+// slash.
+func ours(path string) string {
+	if path == module {
+		return "/"
+	}
+	if rest, ok := strings.CutPrefix(path, module+"/"); ok {
+		return "/" + rest
+	}
+	return path
+}
+
+func short(paths []string) []string {
+	out := make([]string, len(paths))
+	for i, p := range paths {
+		out[i] = ours(p)
+	}
+	return out
+}
+
+// within reports whether path is one of the roots or below one.
+func within(path string, roots []string) bool {
+	return slices.ContainsFunc(roots, func(root string) bool {
+		return path == root || strings.HasPrefix(path, root+"/")
+	})
+}
