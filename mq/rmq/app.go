@@ -57,20 +57,31 @@ type Consumer struct {
 	runner  atomic.Pointer[mq.Runner] // nil before Start
 }
 
+// The client's options have no field for settings of other packages. Options of this package set
+// the instance name to a mark, which is possible because the driver overrides that name.
+const markNoQueueLock = "bluegreen: no queue lock"
+
+// WithoutQueueLock is an option of [NewPushConsumer] that turns [Config.QueueLock] off. Members are
+// then consumers of rocketmq-client-go, which repeat a few messages when another member joins.
+func WithoutQueueLock() consumer.Option { return consumer.WithInstance(markNoQueueLock) }
+
 // NewPushConsumer replaces rocketmq.NewPushConsumer. It takes the same options, except those that
-// [Config] refuses. It reads the group, the name servers and the credentials from them.
+// [Config] refuses. It reads the group, the name servers and the credentials from them. The
+// consumer uses [Config.QueueLock] unless the options contain [WithoutQueueLock].
 func NewPushConsumer(app App, opts ...consumer.Option) (*Consumer, error) {
 	set := newOf(consumer.WithGroupName(""))
+	marks := map[string]bool{}
 	for _, o := range opts {
 		if o == nil {
 			return nil, errors.New("RocketMQ consumer: an option is nil")
 		}
 		o(set)
+		marks[set.InstanceName] = true
 	}
 	if set.TraceDispatcher != nil { // WithTrace starts it when the option is applied
 		set.TraceDispatcher.Close()
 	}
-	c := Config{Group: set.GroupName, Credentials: set.Credentials, Options: opts}
+	c := Config{Group: set.GroupName, Credentials: set.Credentials, Options: opts, QueueLock: !marks[markNoQueueLock]}
 	if set.Resolver != nil {
 		c.NameServers = set.Resolver.Resolve()
 	}

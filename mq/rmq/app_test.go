@@ -2,6 +2,7 @@ package rmq_test
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 
@@ -86,4 +87,46 @@ func TestConsumerOfAnAppErrors(t *testing.T) {
 			}
 		})
 	}
+}
+
+// startConsumer starts a consumer of the group stock in a new process.
+func startConsumer(t *testing.T, s *rocketmq.Server, h rmq.Handler, opts ...consumer.Option) app {
+	t.Helper()
+	a := app{newTracer(t, "mail")}
+	c, err := rmq.NewPushConsumer(a, append(opts, consumer.WithNameServer([]string{s.NameServerAddr()}), consumer.WithGroupName("stock"),
+		consumer.WithInstance("own"), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))...)
+	if err == nil {
+		err = errors.Join(c.Subscribe("orders", consumer.MessageSelector{}, h), c.Start(), c.Ready(t.Context()))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return a
+}
+
+// Consumers lock their queues by default. A group changes to queue locks and back under load, one
+// process at a time. Both kinds of members get messages, and none is lost.
+func TestQueueLockByDefault(t *testing.T) {
+	t.Parallel()
+	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
+	b := newBook()
+	sent, stop := startLoad(t, s)
+	var previous app
+	for i, opts := range [][]consumer.Option{{rmq.WithoutQueueLock()}, nil, {rmq.WithoutQueueLock()}} {
+		next := startConsumer(t, s, b.handler(func() int { return i }), opts...)
+		eventually.True(t, "messages for the new member", func() bool { return b.of(i) >= 10 })
+		if i > 0 {
+			before := b.of(i - 1)
+			eventually.True(t, "messages for the old member", func() bool { return b.of(i-1) >= before+10 })
+			if err := previous.tracer.Client().Shutdown(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got, want := len(s.Locks("stock")) > 0, opts == nil; got != want {
+			t.Errorf("member %d holds locks: %t, want %t", i, got, want)
+		}
+		previous = next
+	}
+	stop()
+	eventually.True(t, "all are handled", func() bool { return b.different() == *sent })
 }
