@@ -16,8 +16,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/internal/input/address"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -50,15 +50,9 @@ func (f *brokerFlags) credentials() primitive.Credentials {
 	return user
 }
 
-// nameServerPort is the default port of RocketMQ's name servers.
-const nameServerPort = 9876
-
 // servers returns the addresses of the name servers in the form that clients dial.
 func (f *brokerFlags) servers() ([]string, error) {
-	all, err := address.HostPorts(f.names, nameServerPort)
-	if err == nil && len(all) == 0 {
-		err = errors.New("there is none")
-	}
+	all, err := remoting.ParseNameServers(f.names)
 	if err != nil {
 		return nil, usagef("name servers of RocketMQ (--name-server, NAMESRV_ADDR): %w", err)
 	}

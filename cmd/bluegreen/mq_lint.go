@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -32,7 +33,35 @@ func lintMessages(ctx context.Context, s *store.Store) ([]store.Finding, error) 
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(astray(history, rules), unserved(history, rules, agents), uneven(rules, agents)), nil
+	return slices.Concat(astray(history, rules), unserved(history, rules, agents), uneven(rules, agents), longGroups(history, agents)), nil
+}
+
+// longGroups returns a finding for each consumer group in use whose name is too long for a retry
+// topic.
+func longGroups(h *mq.History, agents []sdk.Report) (found []store.Finding) {
+	seen := map[string]bool{}
+	check := func(service, group, mend string) {
+		if err := remoting.CheckGroupName(group); err != nil && !seen[group] {
+			seen[group] = true
+			found = append(found, store.Finding{Severity: store.Problem, Where: service, Text: "RocketMQ cannot retry its failed messages: " + err.Error(), Mend: mend})
+		}
+	}
+	for _, r := range agents {
+		for _, c := range r.Messages.Consumers {
+			check(r.Identity.Service, c.Group, "")
+			for _, topic := range c.Topics {
+				if handover.StateOf(h, mq.Subscription{Group: c.Group, Topic: topic}) != handover.Single {
+					check(r.Identity.Service, mq.GroupOf(c.Group, sdk.Green), "bluegreen mq retire CHANNEL --service "+r.Identity.Service) // the longer suffix
+				}
+			}
+		}
+	}
+	for _, e := range h.Entries {
+		if e.Lane != "" && !e.Retired {
+			check(e.Service, mq.GroupOfLane(e.Group, e.By[0]), "bluegreen lane end "+e.By[0])
+		}
+	}
+	return found
 }
 
 // uneven returns a finding for each topic that only some members of a group subscribe to. Messages

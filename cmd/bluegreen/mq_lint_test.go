@@ -85,3 +85,27 @@ func TestLintMessages(t *testing.T) {
 		d.fails("lint", exitLint, "problem: bluegreen.mq: invalid history of handovers")
 	})
 }
+
+// The history contains groups whose names are too long for a retry topic.
+func TestLintLongGroups(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		sub := mq.Subscription{Group: strings.Repeat("g", 114), Topic: "orders"}
+		d.clients["boot0"].AddPart(sdk.KindMQ, subscriber{sub.Group, []string{sub.Topic}})
+		d.clients["boot0"].Recheck()
+		<-time.After(time.Minute)
+		d.must("lint")
+		must := func(h *mq.History, err error) *mq.History {
+			if err != nil {
+				t.Fatal(err)
+			}
+			return h
+		}
+		h := must(must(must(mq.ParseHistory("")).Prepare(sub)).WithLanes())
+		doc, err := must(h.SetLanes(mq.NewMark(), mq.Entry{Service: "order", Subscription: sub, Lane: "f", By: []string{"f"}})).Document()
+		if err != nil {
+			t.Fatal(err)
+		}
+		d.memory.Put(mq.DataID, doc)
+		d.fails("lint", exitLint, `__green" has 121 characters`, `__lane_f" has 122 characters`)
+	})
+}

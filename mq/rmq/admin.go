@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
@@ -15,14 +16,21 @@ import (
 // Admin creates topics and consumer groups on the brokers of a RocketMQ cluster. Its methods may be
 // called concurrently. Managed RocketMQ services may refuse these requests from clients; create
 // topics and groups in their console instead.
-type Admin struct{ cluster *remoting.Cluster }
+type Admin struct {
+	cluster *remoting.Cluster
 
-// NewAdmin returns an Admin for the cluster of the name servers. Close it after use.
+	mu          sync.Mutex
+	checkpoints map[remoting.Broker]*remoting.Checkpoints
+}
+
+// NewAdmin returns an Admin for the cluster of the name servers, given as in [Config.NameServers].
+// Close it after use.
 func NewAdmin(nameServers []string, credentials primitive.Credentials) (*Admin, error) {
-	if len(nameServers) == 0 {
-		return nil, errors.New("RocketMQ needs a name server")
+	nameServers, err := remoting.ParseNameServers(nameServers...)
+	if err != nil {
+		return nil, fmt.Errorf("RocketMQ needs a name server: %w", err)
 	}
-	return &Admin{newCluster(nameServers, credentials)}, nil
+	return &Admin{cluster: newCluster(nameServers, credentials), checkpoints: map[remoting.Broker]*remoting.Checkpoints{}}, nil
 }
 
 func newCluster(nameServers []string, c primitive.Credentials) *remoting.Cluster {

@@ -27,7 +27,8 @@ type Handler = func(ctx context.Context, msgs ...*primitive.MessageExt) (consume
 type Config struct {
 	// Group is the name of the base group.
 	Group string
-	// NameServers contains addresses in the form host:port.
+	// NameServers contains addresses in the form host:port. An entry may contain several of them,
+	// separated by semicolons as in NAMESRV_ADDR.
 	NameServers []string
 	// Credentials are used for brokers with access control.
 	Credentials primitive.Credentials
@@ -121,6 +122,9 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	if err != nil {
 		return nil, fmt.Errorf("RocketMQ consumer %s: %w", c.Group, err)
 	}
+	if c.NameServers, err = remoting.ParseNameServers(c.NameServers...); err != nil {
+		return nil, fmt.Errorf("RocketMQ consumer %s: name servers: %w", c.Group, err)
+	}
 	if c.QueueLock {
 		set, err := readSettings(c.Options)
 		if err != nil {
@@ -130,7 +134,7 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	}
 	client := m.client()
 	handlePanics(client.Logger())
-	c.Options, c.Hooks, c.NameServers = slices.Clone(c.Options), slices.Clone(c.Hooks), slices.Clone(c.NameServers)
+	c.Options, c.Hooks = slices.Clone(c.Options), slices.Clone(c.Hooks)
 	return &Driver{
 		messages: m, config: c, log: client.Logger(), names: clientid.New(client.Identity()), strategy: strategy,
 		cluster: newCluster(c.NameServers, c.Credentials),

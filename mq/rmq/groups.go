@@ -163,6 +163,13 @@ func (a *Admin) Delayed(ctx context.Context, each func(topic string, s *mq.Stamp
 		for topic, n := range timers {
 			each(topic, nil, n)
 		}
+		unconfirmed, err := a.unconfirmed(ctx, b)
+		if err != nil {
+			return err
+		}
+		for group, n := range unconfirmed {
+			each(retryTopic(group), nil, n)
+		}
 	}
 	return nil
 }

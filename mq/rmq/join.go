@@ -53,7 +53,7 @@ func (d *Driver) join(ctx context.Context, group string, judge mq.Judge) (mq.Mem
 	}
 	d.ensureRetries(ctx, brokers, group)
 	var m joined
-	if d.config.QueueLock {
+	if d.config.QueueLock || remoting.CheckGroupName(group) != nil { // only a puller repeats messages itself
 		m = newPuller(d, group, brokers, judge)
 	} else {
 		m = newMember(d, group, brokers, judge)
@@ -116,12 +116,17 @@ func (d *Driver) checkSelectors(ctx context.Context, brokers []remoting.Broker) 
 // has then already requested its routes and requests them again only half a minute later. Retries
 // would wait until then.
 func (d *Driver) ensureRetries(ctx context.Context, brokers []remoting.Broker, group string) {
+	if err := remoting.CheckGroupName(group); err != nil {
+		d.log.Error("bluegreen: a consumer group cannot have a retry topic; this process repeats failed messages itself", "group", group, "error", err)
+		return
+	}
 	err := d.cluster.EnsureRetryTopic(ctx, brokers, group)
 	switch {
 	case errors.Is(err, remoting.ErrRetriesUnread):
 		d.log.Error("bluegreen: messages whose handler fails may be lost", "group", group, "error", err)
 	case err != nil:
-		d.log.Debug("bluegreen: the topic of retries is left to the broker", "group", group, "error", err)
+		d.log.Warn("bluegreen: cannot check or create a retry topic; retries are lost if it has fewer queues than the group's retryQueueNums",
+			"group", group, "topic", retryTopic(group), "error", err)
 	}
 }
 

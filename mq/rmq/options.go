@@ -70,9 +70,13 @@ func (d *Driver) options(m *member) []consumer.Option {
 	if !d.config.Credentials.IsEmpty() {
 		all = append(all, consumer.WithCredentials(d.config.Credentials))
 	}
+	var names []string
+	for _, addr := range d.config.NameServers {
+		names = append(names, "http://"+addr) // the client accepts host names only with this prefix
+	}
 	return append(all,
 		consumer.WithGroupName(m.group), consumer.WithInstance(m.instance),
-		consumer.WithNsResolver(primitive.NewPassthroughResolver(d.config.NameServers)),
+		consumer.WithNsResolver(primitive.NewPassthroughResolver(names)),
 		consumer.WithFilterMessageHook(filters(m.filter)), consumer.WithStrategy(m.allocate),
 	)
 }

@@ -1,6 +1,7 @@
 package rmq5
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/grpc"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/address"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
@@ -88,7 +90,12 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	if c.Group == "" || c.Endpoint == "" {
 		return nil, errors.New("a RocketMQ consumer needs a group and an endpoint")
 	}
-	endpoints, err := utils.ParseTarget(c.Endpoint)
+	proxied, err := parseProxies(cmp.Or(strings.TrimSpace(c.Remoting), c.Endpoint))
+	addrs, invalid := parseProxies(c.Endpoint)
+	if err := cmp.Or(invalid, err); err != nil {
+		return nil, fmt.Errorf("RocketMQ consumer %s: address of a proxy: %w", c.Group, err)
+	}
+	endpoints, err := utils.ParseTarget(strings.Join(addrs, ";"))
 	if err != nil {
 		return nil, fmt.Errorf("RocketMQ consumer %s: endpoint %q: %w", c.Group, c.Endpoint, err)
 	}
@@ -98,16 +105,22 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	if c.Handlers == 0 {
 		c.Handlers = DefaultHandlers
 	}
-	if c.Remoting == "" {
-		c.Remoting = c.Endpoint
-	}
 	signed := remoting.Credentials{AccessKey: c.Credentials.AccessKey, SecretKey: c.Credentials.AccessSecret, SecurityToken: c.Credentials.SecurityToken}
 	client := m.client()
 	return &Driver{
 		messages: m, config: c, endpoints: endpoints, log: client.Logger(), names: clientid.New(client.Identity()),
 		proxies:  &proxies{config: c, conns: map[string]*grpc.ClientConn{}},
-		remoting: remoting.NewProxied(strings.Split(c.Remoting, ";"), remoting.Options{Credentials: signed}),
+		remoting: remoting.NewProxied(proxied, remoting.Options{Credentials: signed}),
 	}, nil
+}
+
+// parseProxies returns the addresses in a text as host:port. Proxies have no default port.
+func parseProxies(text string) ([]string, error) {
+	all, err := address.HostPorts(text, 0)
+	if err == nil && (len(all) == 0 || slices.ContainsFunc(all, func(a string) bool { return strings.HasSuffix(a, ":0") })) {
+		err = fmt.Errorf("%q lacks a port; want host:port, such as 10.0.0.1:8081", text)
+	}
+	return all, err
 }
 
 // Subscribe adds a topic. Call it before the driver runs. A nil filter selects all messages of the

@@ -33,7 +33,7 @@ func newMessages(t *testing.T, opts ...rmq5.Option) *rmq5.Messages {
 
 func newDriver(t *testing.T, p *proxy, c rmq5.Config, h rmq5.Handler) *rmq5.Driver {
 	t.Helper()
-	c.Group, c.Endpoint = "stock", p.addr
+	c.Group, c.Endpoint = "stock", " "+p.addr+" ;\r\n" // as in an environment file
 	d, err := newMessages(t).Driver(c)
 	do(t, err)
 	t.Cleanup(func() { do(t, d.Close()) })

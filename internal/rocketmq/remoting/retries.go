@@ -59,8 +59,8 @@ func (c *Cluster) EnsureRetryTopic(ctx context.Context, brokers []Broker, group 
 	for _, b := range brokers {
 		queues, err := c.retryQueues(ctx, b, group)
 		has := route.queuesAt(b.Name)
-		if err != nil && has == 0 {
-			failed = append(failed, fmt.Errorf("retry topic of group %s on %s: %w", group, b.Name, err))
+		if err != nil {
+			failed = append(failed, fmt.Errorf("settings of group %s on %s: %w", group, b.Name, err))
 		}
 		if err != nil || has >= queues {
 			continue

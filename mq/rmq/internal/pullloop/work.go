@@ -166,8 +166,15 @@ func (x *line) sendBack(m *primitive.MessageExt, level int) error {
 	defer cancel()
 	back := Return(x.config.Group, m)
 	back.Broker, back.Level, back.MaxTries = x.queue.Broker, level, x.config.MaxTries
+	isRetry := level >= 0 && back.Tries < back.MaxTries
+	if err := remoting.CheckGroupName(x.config.Group); err != nil {
+		if isRetry {
+			return err // the broker would accept the message and lose it
+		}
+		back.Level = -1 // the broker has not counted the attempts
+	}
 	err := x.cluster.SendBack(ctx, back)
-	if !remoting.IsRefusal(err) || level >= 0 && back.Tries < back.MaxTries {
+	if !remoting.IsRefusal(err) || isRetry {
 		return err
 	}
 	retries, err := x.config.Route(ctx, remoting.RetryTopic(x.config.Group))

@@ -1,0 +1,54 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/apache/rocketmq-client-go/v2/primitive"
+
+	"github.com/bluegreen-go/bluegreen/mq"
+	"github.com/bluegreen-go/bluegreen/mq/handover"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// slowBroker needs three seconds for an answer.
+type slowBroker struct {
+	handover.Broker
+	group handover.Group
+}
+
+func (b slowBroker) Look(context.Context, mq.Subscription) ([]handover.Group, error) {
+	<-time.After(3 * time.Second)
+	return []handover.Group{b.group, b.group, b.group}, nil
+}
+
+// mqStatus returns the output of mq status for two subscriptions on the broker.
+func mqStatus(t *testing.T, b handover.Broker) (stdout, stderr string) {
+	t.Helper()
+	var out, errs bytes.Buffer
+	atDesk(t, func(t *testing.T, d *desk) {
+		d.clients["boot0"].AddPart(sdk.KindMQ, subscriber{"order", []string{"orders", "refunds"}})
+		d.clients["boot0"].Recheck()
+		<-time.After(time.Minute)
+		d.must("channel create checkout --services order")
+		brokers := func([]string, primitive.Credentials) (handover.Broker, func(), error) { return b, func() {}, nil }
+		connect := func(context.Context, Target) (*Connection, error) {
+			return &Connection{Backend: d.memory, Brokers: brokers}, nil
+		}
+		if code := Run(t.Context(), Streams{Out: &out, Err: &errs, Connect: connect}, strings.Fields("mq status checkout --name-server mq1;mq2")); code != exitOK {
+			t.Errorf("exit %d: %s", code, &errs)
+		}
+	})
+	return out.String(), errs.String()
+}
+
+// While a command waits for a broker, it names RocketMQ and not Nacos.
+func TestSlowBroker(t *testing.T) {
+	const want = "… asking RocketMQ at mq1:9876,mq2:9876"
+	if _, got := mqStatus(t, slowBroker{}); !strings.HasPrefix(got, want) || strings.Contains(got, "Nacos") {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

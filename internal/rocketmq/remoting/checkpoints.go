@@ -1,0 +1,125 @@
+package remoting
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// A broker records each delivery to a gRPC consumer, and each delay before a retry, as a
+// checkpoint. Checkpoints and their confirmations are timer messages for a revive topic. When a
+// checkpoint is due, the broker moves its unconfirmed messages to the group's retry topic.
+const (
+	timerTopic   = "rmq_sys_wheel_timer"
+	revivePrefix = "rmq_sys_REVIVE_LOG_"
+	// reviveGrace is how long a message still counts after it is due. It covers the time that the
+	// broker needs to move it, and the difference between the clocks.
+	reviveGrace = time.Minute
+)
+
+// IsReviveTopic reports whether timer messages for the topic are checkpoints and confirmations.
+func IsReviveTopic(topic string) bool { return strings.HasPrefix(topic, revivePrefix) }
+
+// Checkpoints tracks the messages of one broker that gRPC consumers have received and not
+// confirmed. The zero value is empty. It is not safe for concurrent use.
+type Checkpoints struct {
+	next int64 // offset in the timer topic
+	due  map[delivery]time.Time
+}
+
+// checkpoint identifies one delivery of messages. The names are those of the broker.
+type checkpoint struct {
+	Group string `json:"c"`
+	Topic string `json:"t"`
+	Queue int    `json:"q"`
+	Start int64  `json:"so"`
+	Time  int64  `json:"pt"` // milliseconds since 1970
+}
+
+// delivery is one message of a checkpoint.
+type delivery struct {
+	checkpoint
+	offset int64
+}
+
+// Add applies a message for a revive topic. Call it in the order of the timer topic.
+func (p *Checkpoints) Add(tag string, body []byte) error {
+	var r struct {
+		checkpoint
+		Invisible int64   `json:"it"` // milliseconds
+		Distances []int64 `json:"d"`  // of the messages from Start
+		Confirmed int32   `json:"bm"` // one bit for each message
+		Offset    int64   `json:"ao"`
+		Offsets   []int64 `json:"aol"`
+	}
+	if err := json.Unmarshal(body, &r); err != nil {
+		return fmt.Errorf("checkpoint %q: %w", body, err)
+	}
+	if p.due == nil {
+		p.due = map[delivery]time.Time{}
+	}
+	switch tag {
+	case "ck":
+		for i, d := range r.Distances {
+			if r.Confirmed>>i&1 == 0 {
+				p.due[delivery{r.checkpoint, r.Start + d}] = time.UnixMilli(r.Time + r.Invisible)
+			}
+		}
+	case "ack":
+		delete(p.due, delivery{r.checkpoint, r.Offset})
+	case "bAck":
+		for _, offset := range r.Offsets {
+			delete(p.due, delivery{r.checkpoint, offset})
+		}
+	}
+	return nil
+}
+
+// Waiting returns, by group, the number of messages that the broker may still deliver again.
+func (p *Checkpoints) Waiting(now time.Time) map[string]int64 {
+	counts := map[string]int64{}
+	for d, due := range p.due {
+		if now.Sub(due) > reviveGrace {
+			delete(p.due, d)
+		} else {
+			counts[d.Group]++
+		}
+	}
+	return counts
+}
+
+// ReadTimers calls each with the timer messages that a broker has stored since the given time,
+// except those that an earlier call with p has read.
+func (c *Cluster) ReadTimers(ctx context.Context, b Broker, p *Checkpoints, since time.Time, each func(stored []byte) error) error {
+	q := Queue{Topic: timerTopic, Broker: b.Name}
+	end, err := c.MaxOffset(ctx, q)
+	if err != nil || end == p.next {
+		return err
+	}
+	first, err := c.SearchOffset(ctx, q, since)
+	if err != nil {
+		return err
+	}
+	first = max(first, p.next)
+	if err = c.browse(ctx, q, first, each); HasCode(err, CodeTopicMissing) { // older brokers hide the topic
+		err = c.browseIndex(ctx, q, first, each)
+	}
+	if err == nil {
+		p.next = end // the next call may read later messages again, with the same result
+	}
+	return err
+}
+
+// Topics returns the names of all topics.
+func (c *Cluster) Topics(ctx context.Context) ([]string, error) {
+	answer, _, err := c.askNames(ctx, ReqGetAllTopics, nil)
+	var body struct {
+		Topics []string `json:"topicList"`
+	}
+	if err == nil {
+		err = json.Unmarshal(answer.Body, &body)
+	}
+	return body.Topics, err
+}

@@ -1,0 +1,56 @@
+package rmq
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/apache/rocketmq-client-go/v2/primitive"
+
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
+)
+
+// Limits for the age of a checkpoint whose messages still wait. With the default policy, the first
+// retry waits for up to 10 s and the last one for 2 h.
+const (
+	firstRetryAge = 5 * time.Minute
+	lastRetryAge  = 2*time.Hour + firstRetryAge
+)
+
+// proxyRetryTopic matches the retry topics of coloured groups and lanes with gRPC members.
+var proxyRetryTopic = regexp.MustCompile(`^%RETRY%.*__(blue|green|lane_[^_+]+)[_+]`)
+
+// unconfirmed returns, by group, the number of messages of a broker that gRPC consumers are
+// handling, or that wait for a retry. Offsets do not show these messages.
+func (a *Admin) unconfirmed(ctx context.Context, b remoting.Broker) (map[string]int64, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	age, points := lastRetryAge, a.checkpoints[b]
+	if points == nil {
+		points = &remoting.Checkpoints{}
+		// Checkpoints of all groups share one queue, so read as few as possible. The first retry of
+		// a group creates its retry topic.
+		if topics, err := a.cluster.Topics(ctx); err == nil && !slices.ContainsFunc(topics, proxyRetryTopic.MatchString) {
+			age = firstRetryAge
+		}
+	}
+	now := time.Now()
+	err := a.cluster.ReadTimers(ctx, b, points, now.Add(-age), func(stored []byte) error {
+		msgs, err := pullloop.Decode(stored)
+		for _, m := range msgs {
+			if remoting.IsReviveTopic(m.GetProperty(primitive.PropertyRealTopic)) {
+				err = errors.Join(err, points.Add(m.GetTags(), m.Body))
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("retries of gRPC consumers: %w", err)
+	}
+	a.checkpoints[b] = points
+	return points.Waiting(now), nil
+}
