@@ -4,15 +4,55 @@ package shell
 
 import (
 	"errors"
+	"math"
 	"os"
 	"os/exec"
+	"strconv"
 	"syscall"
 	"time"
 )
 
+// watchdog is a script that reads the ID of a process group and then waits for another line. If its
+// input ends before that line, this process has died. The script then sends SIGTERM to the group,
+// and SIGKILL after $1 seconds.
+const watchdog = `read -r group && [ -n "$group" ] && ! read -r _ || exit 0
+left=$1 signal=TERM
+while [ "$left" -gt 0 ]; do
+	kill -s $signal -- "-$group" || exit 0
+	sleep 1
+	left=$((left - 1)) signal=0
+done
+kill -s KILL -- "-$group"`
+
+// announce is a script that sends its process ID to the watchdog and then becomes the command. The
+// command thus never runs unwatched.
+const announce = `echo $$ >&3 && exec "$@" 3>&-`
+
 // inGroup makes the command start in its own session, so that all its processes can be ended
 // together. They have no terminal: a program that asks for a password there fails at once.
-func inGroup(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }
+//
+// A watchdog process ends the group if this process dies before it calls release. Pdeathsig would
+// end only the shell, and only on Linux.
+func inGroup(cmd *exec.Cmd, grace time.Duration) (release func(), err error) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = r.Close() }()
+	dog := exec.Command("sh", "-c", watchdog, "bluegreen-watchdog", strconv.Itoa(int(math.Ceil(grace.Seconds()))))
+	dog.Stdin, dog.SysProcAttr = r, &syscall.SysProcAttr{Setsid: true}
+	if err := dog.Start(); err != nil {
+		return nil, errors.Join(err, w.Close())
+	}
+	cmd.Args = append([]string{"sh", "-c", announce, "sh"}, cmd.Args...)
+	cmd.ExtraFiles, cmd.SysProcAttr = []*os.File{w}, &syscall.SysProcAttr{Setsid: true}
+	return func() {
+		// An error means that the watchdog has already ended.
+		_, _ = w.WriteString("\n")
+		_ = w.Close()
+		_ = dog.Wait()
+	}, nil
+}
 
 // endGroup sends a signal to all processes of the command: SIGTERM if gently is true, and otherwise
 // SIGKILL.

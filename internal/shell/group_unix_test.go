@@ -6,8 +6,12 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"io"
 	"os"
+	"os/exec"
+	"os/signal"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -58,5 +62,59 @@ func TestEndsWithItsChildren(t *testing.T) {
 				t.Errorf("output %q, want %q", text, tt.says)
 			}
 		})
+	}
+}
+
+// The processes of a command end when the process that runs the command dies.
+func TestEndsWithItsRunner(t *testing.T) {
+	const lineEnv = "BLUEGREEN_TEST_LINE"
+	if line := os.Getenv(lineEnv); line != "" {
+		t.Fatal(Command{Line: line, Out: os.Stdout, Grace: time.Second}.Run(t.Context()))
+	}
+	for sig, line := range map[syscall.Signal]string{
+		syscall.SIGKILL: `sh -c 'trap "" TERM; echo ready; sleep 1000' & wait`,
+		syscall.SIGHUP:  `sh -c 'echo ready; exec sleep 1000' & wait`,
+	} {
+		t.Run(sig.String(), func(t *testing.T) {
+			// Under nohup, the runner would inherit that SIGHUP is ignored. A handler is not inherited.
+			hangups := make(chan os.Signal, 1)
+			signal.Notify(hangups, syscall.SIGHUP)
+			defer signal.Stop(hangups)
+			runner := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestEndsWithItsRunner$")
+			runner.Env, runner.SysProcAttr = append(os.Environ(), lineEnv+"="+line), &syscall.SysProcAttr{Setpgid: true}
+			out, err := runner.StdoutPipe()
+			if err = errors.Join(err, runner.Start()); err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = runner.Wait() })
+			if text, err := bufio.NewReader(out).ReadString('\n'); text != "ready\n" {
+				t.Fatalf("got %q, %v", text, err)
+			}
+			if err := syscall.Kill(-runner.Process.Pid, sig); err != nil {
+				t.Fatal(err)
+			}
+			ended := make(chan error, 1)
+			go func() { _, err := io.Copy(io.Discard, out); ended <- err }()
+			if err := eventually.Received(t, "all processes of the command have ended", ended); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+// A service that a finished command has started continues to run.
+func TestBackgroundProcessSurvives(t *testing.T) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = r.Close() }()
+	file := t.TempDir() + "/continue"
+	err = Command{Line: `(until [ -e "$FILE" ]; do sleep 0.05; done; echo alive) &`, Env: []string{"FILE=" + file}, Out: w}.Run(t.Context())
+	if err = errors.Join(err, w.Close(), os.WriteFile(file, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if text, err := io.ReadAll(r); string(text) != "alive\n" {
+		t.Errorf("got %q, %v", text, err)
 	}
 }

@@ -30,16 +30,21 @@ type Command struct {
 }
 
 // Run runs the command with sh and waits until it ends. When ctx is done, Run ends the command with
-// all processes that it has started, and then returns the cause of the context. If the command ends
-// by itself, processes that it has started may continue to run.
+// all processes that it has started, and then returns the cause of the context. On Unix, they also
+// end if this process dies. If the command ends by itself, processes that it has started may
+// continue to run.
 func (c Command) Run(ctx context.Context) error {
 	cmd := exec.CommandContext(ctx, "sh", "-c", c.Line)
-	inGroup(cmd)
+	release, err := inGroup(cmd, c.Grace)
+	if err != nil {
+		return fmt.Errorf("%q: %w", c.Line, err)
+	}
+	defer release()
 	cmd.Env = append(os.Environ(), c.Env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(c.Stdin), c.Out, c.Diag
 	cmd.WaitDelay = max(grace, c.Grace)
 	cmd.Cancel = func() error { return endGroup(cmd, c.Grace > 0) }
-	err := cmd.Run()
+	err = cmd.Run()
 	if ctx.Err() != nil {
 		if cmd.Process != nil {
 			killGroup(cmd)
