@@ -60,7 +60,7 @@ func (a *app) batchNextCommand() *cobra.Command {
 				return usagef("--alive: %w", err)
 			}
 			if n.Warm > 0 && !wait {
-				return usagef("--warm needs --wait: a look tells little of how long a process is up")
+				return usagef("--warm needs --wait: a single check cannot measure how long a process is up")
 			}
 			if n.After, err = lastBatch(keep, args[0], color); err != nil {
 				return err
@@ -89,6 +89,9 @@ func (a *app) batchNextCommand() *cobra.Command {
 func (a *app) nextBatch(ctx context.Context, channel string, color sdk.Color, n store.Restart, keep string) error {
 	return a.withStore(ctx, func(s *store.Store, _ *Connection) error {
 		b, err := s.NextBatch(ctx, channel, color, n)
+		if err == nil && len(b.Processes) > 0 {
+			err = checkFence(ctx, s, channel)
+		}
 		if err != nil {
 			return err
 		}

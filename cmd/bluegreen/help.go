@@ -49,7 +49,7 @@ func (a *app) addCommands(root *cobra.Command) {
 			a.sayCommand("resume", run.Resume, "Continue a paused release"),
 			a.sayCommand("retry", run.Retry, "Repeat the failed step; after an abort: deploy again"),
 			a.sayCommand("give-up", run.GiveUp, "End an aborted release with the old code on both colours"),
-			a.overrideCommand(), a.abortCommand(),
+			a.overrideCommand(), a.abortCommand(), a.fenceCommand(),
 		}},
 		{"hand", "Release by hand:", []*cobra.Command{
 			a.activateCommand(), a.openCommand(), a.shareCommand(), a.closeCommand(), a.batchCommand(), a.waitCommand(), a.undoCommand(), a.finishCommand(),

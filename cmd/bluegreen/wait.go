@@ -84,6 +84,9 @@ func (w *waitFor) parse(args []string) (sdk.Color, error) {
 func (a *app) waitDrained(ctx context.Context, channel string, color sdk.Color, watch bool) error {
 	return a.withStore(ctx, func(s *store.Store, _ *Connection) error {
 		cert, err := s.WaitDrained(ctx, channel, color)
+		if err == nil {
+			err = checkFence(ctx, s, channel)
+		}
 		if err != nil {
 			return err
 		}

@@ -203,3 +203,29 @@ func TestOtherChannels(t *testing.T) {
 		}
 	}
 }
+
+// TestSetImage checks the patch of a deployment, and that an outdated deployment changes nothing.
+func TestSetImage(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "bluegreen"), []byte("#!/bin/sh\n[ \"$1 $BLUE_GREEN_FENCE\" = 'fence 7' ]\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	deploy := func(env ...string) (string, error) {
+		return run(t, append(env, "BLUE_GREEN_SERVICES=order", "BLUE_GREEN_COLOR=blue"), "kubectl", "0", "./set-image.sh", "r.example", "v2", "v1", "-n", "shop")
+	}
+	for restore, version := range map[string]string{"": "v2", "true": "v1"} {
+		called, err := deploy("BLUE_GREEN_FENCE=7", "BLUE_GREEN_RESTORE="+restore)
+		patch := strings.TrimSuffix(strings.TrimPrefix(called, "<patch><deployment/order-blue><-n><shop><--patch><"), ">\n")
+		var d appsv1.Deployment
+		if err != nil || json.Unmarshal([]byte(patch), &d) != nil {
+			t.Fatalf("kubectl was called with %s, %v", called, err)
+		}
+		if pod := d.Spec.Template; pod.Labels["version"] != version || pod.Spec.Containers[0].Image != "r.example/order:"+version {
+			t.Errorf("got %s, want version %s", patch, version)
+		}
+	}
+	if called, err := deploy("BLUE_GREEN_FENCE=6"); err == nil || called != "" {
+		t.Errorf("outdated: kubectl was called with %q, %v", called, err)
+	}
+}

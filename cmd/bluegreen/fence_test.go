@@ -1,0 +1,41 @@
+package main
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+)
+
+// The commands of a deployment script fail after an abort, although the colour is still drained.
+func TestFence(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		<-time.After(time.Minute)
+		d.must("channel create checkout --services order,payment")
+		d.fails("fence", exitUsage, "is not set")
+		file := planFile(t, "{apiVersion: bluegreen/v1, channel: checkout, release: r1, first: blue, deploy: {manual: true}}")
+		var runner sync.WaitGroup
+		t.Cleanup(runner.Wait)
+		runner.Go(func() { d.run("apply " + file) })
+		d.until("r1 is waiting")
+		rec, err := run.NewRunner(store.New(d.memory)).Get(t.Context(), "checkout")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv(envChannel, "checkout")
+		t.Setenv(envFence, fmt.Sprint(rec.Revision))
+		lines := []string{"fence", "wait checkout blue --drained", "batch next checkout blue"}
+		for _, line := range lines {
+			d.must(line)
+		}
+		d.must("abort checkout")
+		for _, line := range lines {
+			d.fails(line, exitConflict, "is outdated", "r1 is aborted")
+		}
+		t.Setenv(envChannel, "other")
+		d.must("wait checkout blue --drained")
+	})
+}
