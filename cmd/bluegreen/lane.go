@@ -1,7 +1,10 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -28,6 +31,7 @@ func (a *app) laneSetCommand() *cobra.Command {
 	var l sdk.Lane
 	var who []string
 	var when string
+	var isNew bool
 	var f laneFlags
 	set := &cobra.Command{
 		Use: "set LANE SERVICE...", Short: "Open or change a lane",
@@ -59,6 +63,11 @@ From now on, processes of the lane also consume its RocketMQ messages.`,
 				l.When = append(l.When, more...)
 			}
 			return a.withStore(cmd.Context(), func(s *store.Store, c *Connection) error {
+				if !isNew {
+					if err := checkLaneSpelling(cmd.Context(), s, args[0], l.Services); err != nil {
+						return err
+					}
+				}
 				reports, err := s.Agents(cmd.Context())
 				if err == nil {
 					err = handover.CheckLane(reports, args[0], l.Services...)
@@ -82,8 +91,28 @@ From now on, processes of the lane also consume its RocketMQ messages.`,
 	set.Flags().StringVar(&l.Parent, "parent", "", "lane that serves requests for services missing in this one")
 	set.Flags().StringArrayVar(&who, "for", nil, "requests that enter: attribute=value[,value]; several conditions must all match")
 	set.Flags().StringVar(&when, "when", "", "file with conditions, in the format of gray rules")
+	set.Flags().BoolVar(&isNew, "new-service", false, "accept an unknown service whose name is similar to a known one")
 	f.define(set.Flags())
 	return set
+}
+
+// checkLaneSpelling refuses a service that is unknown but similar to a known one. Other unknown
+// services are accepted, because a feature may add a service after its lane is open.
+func checkLaneSpelling(ctx context.Context, s *store.Store, lane string, services []string) error {
+	known, err := s.KnownServices(ctx)
+	ix, indexErr := s.Index(ctx)
+	if err := errors.Join(err, indexErr); err != nil {
+		return err
+	}
+	for _, name := range services {
+		if slices.Contains(known, name) || slices.Contains(ix.Lanes[lane].Services, name) {
+			continue
+		}
+		if meant := value.Meant(name, known...); meant != "" {
+			return usagef("lane %s: %q is in no channel and has no process%s If it is a new service, add --new-service", lane, name, meant)
+		}
+	}
+	return nil
 }
 
 // maxLaneServices limits the number of arguments, not the size of a lane.
@@ -133,7 +162,7 @@ func (a *app) showLane(l *store.LaneView) {
 		a.printf("  %s %s%s\n", p, dash(p.Version), note)
 	}
 	if len(l.Missing) > 0 && !l.Closing {
-		a.printf("  nobody yet: %s\n", strings.Join(l.Missing, ", "))
+		a.printf("  no process yet: %s\n", strings.Join(l.Missing, ", "))
 	}
 	if len(l.InFlight) > 0 {
 		a.printf("  requests under way: %s\n", strings.Join(l.InFlight, ", "))
@@ -173,7 +202,7 @@ func (a *app) laneHeaderCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "header [NAME]", Short: "Show or set the header that selects a lane",
 		Long: `Header sets the HTTP header by which new requests select a lane. Processes also send it with
-outgoing requests, for proxies that route by it, such as Envoy. Anybody who can set the
+outgoing requests, for proxies that route by it, such as Envoy. Any caller that can set the
 header can select a lane. Without a name the command removes the header.`,
 		Args: upTo(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

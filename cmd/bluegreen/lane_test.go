@@ -25,12 +25,17 @@ func TestLane(t *testing.T) {
 		if code, _, errs := d.run("lane set f-1 basket"); code != exitOK || errs != "" {
 			t.Errorf("a lane with a service of an idle channel: exit %d, %s", code, errs)
 		}
+		d.fails("lane set f-1 ordr", exitUsage, "did you mean order?", "--new-service")
+		if got := d.must("lane list"); strings.Contains(got, "ordr") {
+			t.Errorf("a refused service was published: %s", got)
+		}
+		d.must("lane set f-1 ordr --new-service")
 		d.fails("lane set f-1 ordr --for user=ann,bob", exitOK, `warning: lane f-1: "ordr" is in no channel and has no process yet; did you mean order?`)
 		d.fails("lane set f-1 order coupon --for user=ann,bob", exitOK, `warning: lane f-1: "coupon" is in no channel and has no process yet`)
 		d.must("lane set f-2 payment --parent f-1")
 		d.fails("lane set f-1 order --parent f-2", exitError, "its own parent")
 		got := d.must("lane list")
-		for _, want := range []string{"f-1: order, coupon\n", "enters: user in ann, bob\n", "nobody yet: order, coupon\n", "f-2: payment; the rest from f-1\n"} {
+		for _, want := range []string{"f-1: order, coupon\n", "enters: user in ann, bob\n", "no process yet: order, coupon\n", "f-2: payment; the rest from f-1\n"} {
 			if !strings.Contains(got, want) {
 				t.Errorf("lane list: want %q in\n%s", want, got)
 			}
@@ -45,7 +50,7 @@ func TestLane(t *testing.T) {
 			t.Fatal(err)
 		}
 		<-time.After(time.Minute)
-		if got := d.must("lane list"); !strings.Contains(got, "  order on desk -\n") || !strings.Contains(got, "nobody yet: coupon\n") {
+		if got := d.must("lane list"); !strings.Contains(got, "  order on desk -\n") || !strings.Contains(got, "no process yet: coupon\n") {
 			t.Errorf("lane list with a process: %s", got)
 		}
 		d.fails("lane end f-1", exitRefused, "it is the parent of f-2")

@@ -8,6 +8,8 @@ import (
 
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/internal/seed"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -41,6 +43,7 @@ func TestHostPorts(t *testing.T) {
 
 // TestReadsWhatIsPrinted: parsing a printed address returns the same address.
 func TestReadsWhatIsPrinted(t *testing.T) {
+	seed.Fix(t)
 	rapid.Check(t, func(t *rapid.T) {
 		var want []Address
 		var texts []string

@@ -8,6 +8,8 @@ import (
 
 	"gopkg.in/yaml.v3"
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/internal/seed"
 )
 
 // sample has a field of each kind.
@@ -108,6 +110,7 @@ func TestAnchors(t *testing.T) {
 
 // TestReadsWhatIsWritten: a value that is printed and read again stays the same.
 func TestReadsWhatIsWritten(t *testing.T) {
+	seed.Fix(t)
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.StringMatching(`[a-z0-9:,，%"' .-]{0,12}`)
 		want := &sample{

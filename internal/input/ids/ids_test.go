@@ -11,6 +11,8 @@ import (
 	"golang.org/x/text/encoding/simplifiedchinese"
 	"golang.org/x/text/encoding/unicode"
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/internal/seed"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -101,6 +103,7 @@ func TestEncodings(t *testing.T) {
 // TestReadsWhatIsWritten: reading returns the same IDs for each format in which a list can be
 // saved.
 func TestReadsWhatIsWritten(t *testing.T) {
+	seed.Fix(t)
 	rapid.Check(t, func(t *rapid.T) {
 		id := rapid.StringMatching(`[a-z]{0,3}[0-9]{1,12}(@[a-z]{1,5})?`).Filter(func(s string) bool { return !rounded.MatchString(s) })
 		want := rapid.SliceOfN(id, 2, 20).Draw(t, "ids")

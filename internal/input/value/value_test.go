@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/internal/seed"
 )
 
 func TestDuration(t *testing.T) {
@@ -107,6 +109,7 @@ func TestLists(t *testing.T) {
 
 // TestListKeepsItems: quoted items stay unchanged, for any content.
 func TestListKeepsItems(t *testing.T) {
+	seed.Fix(t)
 	rapid.Check(t, func(t *rapid.T) {
 		items := rapid.SliceOf(rapid.StringN(1, 8, -1)).Draw(t, "items")
 		quoted := make([]string, len(items))
