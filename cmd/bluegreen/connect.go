@@ -20,6 +20,8 @@ type Connection struct {
 	// Registry returns the same for several services at once, for [store.WithRegistry]; nil if
 	// releases do not check the registry.
 	Registry func(ctx context.Context, services []string) (map[string][]store.Instance, error)
+	// Services returns the services in the registry; may be nil.
+	Services func(context.Context) ([]string, error)
 	// Brokers replaces the connection to RocketMQ, for tests.
 	Brokers Brokers
 	// Close ends the connection; may be nil.
@@ -47,7 +49,7 @@ func Connect(_ context.Context, t Target) (*Connection, error) {
 		return nil, usageError{err}
 	}
 	r := t.records()
-	return &Connection{Backend: n, Instances: r.Instances, Registry: r.Registry, Close: n.Close}, nil
+	return &Connection{Backend: n, Instances: r.Instances, Registry: r.Registry, Services: r.Services, Close: n.Close}, nil
 }
 
 // records returns the reader of the registry.

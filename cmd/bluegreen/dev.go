@@ -10,7 +10,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webtraces"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+	"github.com/bluegreen-go/bluegreen/tracing/crossings/receiver"
 )
 
 // devServers configures the servers that dev runs.
@@ -27,6 +29,9 @@ func (a *app) devCommand() *cobra.Command {
 		Use: "dev", Short: "Run Nacos and the panel in this process, for development",
 		Long: `Dev runs the built-in Nacos, the built-in RocketMQ and the panel on loopback. All data is
 in memory, and there is no access control. Use it for development and tests. It runs until it is interrupted.
+
+The panel draws the calls between services from the traces that it receives at /v1/traces
+(OTLP over HTTP).
 
 With --messages, the topics, groups, messages and offsets of RocketMQ are saved to a file
 at the end and loaded at the next start.`,
@@ -90,11 +95,17 @@ func (a *app) devPanel(ctx context.Context, f panelFlags, addrs map[string]strin
 	if err != nil {
 		return nil, err
 	}
+	if isLocal, _ := onLoopback(f.listen); isLocal { // senders of traces have no token
+		f.traces = &webtraces.Recorder{}
+	}
 	p, err := a.openPanel(ctx, f, store.New(c.Backend, store.WithRegistry(c.Registry)), c, target)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%w (--panel says where else; empty: no panel)", err), c.close())
 	}
 	addrs["panel"] = p.address
+	if f.traces != nil {
+		addrs["traces"] = p.address + receiver.Path
+	}
 	return func() error { return errors.Join(p.close(), c.close()) }, nil
 }
 
@@ -105,6 +116,9 @@ func (a *app) tellDev(addrs map[string]string, messages string) {
 	}
 	if addrs["panel"] != "" {
 		a.printf("Panel        %s\n", addrs["panel"])
+	}
+	if addrs["traces"] != "" {
+		a.printf("Traces OTLP  %s\n", addrs["traces"])
 	}
 	a.printf("\nexport BLUE_GREEN_NACOS_ADDR=%s\n\nInterrupt to stop; ", addrs["http"])
 	if messages != "" {

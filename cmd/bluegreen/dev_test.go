@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 // runDev runs dev with the flags and calls test with the printed addresses. Afterwards it stops dev
@@ -44,19 +46,28 @@ func runDev(t *testing.T, flags []string, want int, test func(addrs map[string]s
 func TestDev(t *testing.T) {
 	runDev(t, []string{"--panel=127.0.0.1:0"}, exitOK, func(addrs map[string]string) {
 		var out bytes.Buffer
-		if c := Run(t.Context(), Streams{Out: &out, Err: &out}, []string{"channel", "list", "--nacos", addrs["http"]}); c != exitOK {
-			t.Errorf("channel list: exit %d: %s", c, out.String())
+		if c := Run(t.Context(), Streams{Out: &out, Err: &out}, []string{"channel", "create", "checkout", "--services=order", "--nacos", addrs["http"]}); c != exitOK {
+			t.Errorf("channel create: exit %d: %s", c, out.String())
 		}
-		for _, path := range []string{"", "/messages", "/jobs", "/explain"} {
-			res, err := http.Get(addrs["panel"] + path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			page, err := io.ReadAll(res.Body)
-			if err != nil || res.StatusCode != http.StatusOK || !strings.Contains(string(page), "bluegreen") || strings.Contains(string(page), "Not connected") {
-				t.Errorf("panel%s: %s, %v: %s", path, res.Status, err, page)
-			}
-			_ = res.Body.Close()
+		spans := spanLine("gateway", "1", "", "", "") + spanLine("order", "2", "0000000000000001", "", "")
+		res, err := http.Post(addrs["traces"], "application/json", strings.NewReader(spans))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = res.Body.Close()
+		for path, want := range map[string]string{"": "checkout", "/messages": "bluegreen", "/jobs": "bluegreen", "/explain": "bluegreen", "/channels/checkout": "gateway → order"} {
+			eventually.NoError(t, "panel"+path+" shows "+want, func() error {
+				res, err := http.Get(addrs["panel"] + path)
+				if err != nil {
+					return err
+				}
+				defer res.Body.Close()
+				page, err := io.ReadAll(res.Body)
+				if res.StatusCode != http.StatusOK || !strings.Contains(string(page), want) || strings.Contains(string(page), "Not connected") {
+					return fmt.Errorf("%s: %s", res.Status, page)
+				}
+				return err
+			})
 		}
 		http.DefaultClient.CloseIdleConnections()
 	})

@@ -92,7 +92,7 @@ func (r *rehearsal) Agents(ctx context.Context) ([]sdk.Report, error) {
 	}
 	ix, err := sdk.ParseIndex(text)
 	if err != nil {
-		return reports, nil //nolint:nilerr // whoever reads the index tells of it
+		return reports, nil //nolint:nilerr // the reader of the index reports the error
 	}
 	for name := range ix.Channels {
 		text, err := r.Load(ctx, sdk.ChannelDataID(name))

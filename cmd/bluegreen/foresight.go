@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webmq"
 )
 
 // lookLimit is the timeout for reading from Nacos in commands that also work without it.
@@ -71,10 +71,10 @@ decide, and the risks. It reads the channel and its processes; without Nacos, or
 // foresee returns the forecast for a release.
 func (a *app) foresee(ctx context.Context, p *plan.Plan, offline bool) (foreseen, error) {
 	e, unknown := foresight.Estate{Now: time.Now()}, "--offline"
-	var waits []handover.Uneven
+	var risks []foresight.Risk
 	if !offline {
 		unknown = ""
-		if err := a.lookAt(ctx, p.Channel, &e, &waits); err != nil {
+		if err := a.lookAt(ctx, p.Channel, &e, &risks); err != nil {
 			unknown = err.Error()
 		}
 	}
@@ -82,14 +82,12 @@ func (a *app) foresee(ctx context.Context, p *plan.Plan, offline bool) (foreseen
 	if err != nil {
 		return foreseen{}, err
 	}
-	for _, u := range waits {
-		f.Risks = append(f.Risks, foresight.Risk{Text: u.Service + ": " + u.String()})
-	}
+	f.Risks = append(f.Risks, risks...)
 	return foreseen{p, p.Steps(), f, unknown}, nil
 }
 
 // lookAt reads the channel and its processes from Nacos.
-func (a *app) lookAt(ctx context.Context, channel string, e *foresight.Estate, waits *[]handover.Uneven) error {
+func (a *app) lookAt(ctx context.Context, channel string, e *foresight.Estate, risks *[]foresight.Risk) error {
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
 	return a.withStore(ctx, func(s *store.Store, _ *Connection) error {
@@ -97,7 +95,7 @@ func (a *app) lookAt(ctx context.Context, channel string, e *foresight.Estate, w
 		if err != nil {
 			return err
 		}
-		*e, *waits = estate, handover.FindUneven(reports, estate.Channel.Services)
+		*e, *risks = estate, webmq.Risks(reports, estate.Channel.Services)
 		return nil
 	})
 }

@@ -33,7 +33,7 @@ func (a *app) lineCommand() *cobra.Command {
 	cmd.AddCommand(a.lineListCommand(), a.lineShowCommand(), a.lineAddCommand(), a.lineSwapCommand(), a.linePercentCommand(), a.lineGrayCommand(),
 		a.lineStep("rollback LINE", "Return all new units to the previous set", `Rollback makes the previous set the current one for all new units. Running units keep their
 set. Afterwards there is no previous set, so running the command twice is harmless.`, func() lines.Step { return lines.Rollback() }),
-		a.lineStep("zero LINE", "Stop the use of the current set at once", `Zero makes all new units use the previous set until somebody runs lift. It does not wait for
+		a.lineStep("zero LINE", "Stop the use of the current set at once", `Zero makes all new units use the previous set until an operator runs lift. It does not wait for
 processes. Alerts use this command; it is safe to repeat. --note gives the reason.`, func() lines.Step { return lines.Zero(a.note) }),
 		a.lineStep("lift LINE", "Allow changes of a line again after zero", `Lift allows percent and swap again after zero. It does not change the set of any unit. --by
 names the person who decides it, --note the reason.`, func() lines.Step { return lines.Lift() }),

@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/oidc"
 	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webtraces"
 )
 
 // panelFlags contains the flags of the panel.
@@ -25,6 +26,7 @@ type panelFlags struct {
 	jobGroup string
 	brokers  brokerFlags
 	calls    string
+	traces   *webtraces.Recorder // the source of calls in dev; nil: none
 	issuer   string
 	clientID string
 	claim    string
@@ -46,10 +48,10 @@ func (a *app) panelCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "panel", Short: "Show releases in a browser, and drive them from there",
 		Long: `Panel serves a web page that shows channels, releases, processes, messages and jobs,
-and has a button for all that a person may say to a release now.
+and has a button for each action that is possible now.
 
-It listens on loopback and lets in whoever is on this machine. Another address needs
-people with tokens: see "bluegreen token". With --run the panel also runs
+It listens on loopback and admits all users of this machine. Another address needs
+tokens: see "bluegreen token". With --run the panel also runs
 releases: those that begin on its pages, and those whose process has ended. The commands
 of their plans must work on this machine. Without --run, "bluegreen apply" and
 "bluegreen run" run releases.

@@ -16,6 +16,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webmq"
+	"github.com/bluegreen-go/bluegreen/tracing/crossings/receiver"
 )
 
 // panel is a running panel.
@@ -54,6 +56,10 @@ func (a *app) openPanel(ctx context.Context, f panelFlags, s *store.Store, c *Co
 	opts := []web.Option{
 		web.WithTokens(tokens...), web.WithLocalUser(a.by), web.WithLogger(slog.New(slog.NewTextHandler(a.streams.Err, nil))),
 		web.WithExplain(explainer(s, c).Explain), web.WithJobs(p.jobs.list), web.WithMetrics(exporter),
+		web.WithServices(c.Services), web.WithRisks(webmq.Risks),
+	}
+	if f.traces != nil {
+		opts = append(opts, web.WithTraffic(f.traces.Traffic))
 	}
 	if f.run {
 		opts = append(opts, web.WithRuns(run.WithAuthor(a.by)))
@@ -95,6 +101,12 @@ func (p *panel) listen(ctx context.Context, f panelFlags, diag io.Writer) error 
 	p.server = &http.Server{
 		Handler: p.web, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(slog.NewTextHandler(diag, nil), slog.LevelWarn),
+	}
+	if f.traces != nil {
+		mux := http.NewServeMux()
+		mux.Handle("/", p.web)
+		mux.Handle("POST "+receiver.Path, f.traces)
+		p.server.Handler = mux
 	}
 	scheme, serve := "http", func() error { return p.server.Serve(l) }
 	if f.certFile != "" {

@@ -57,7 +57,7 @@ func (a *app) passIssueCommand() *cobra.Command {
 		Use: "issue CHANNEL NAME COLOUR --key FILE", Short: "Give a person access to a colour, whatever its share is",
 		Long: `Issue admits a person to a colour and prints a pass: an HTTP header. Requests with this
 header reach the colour even while it has no share, through calls, messages and jobs. The
-colour must be registered; the command open does that. Anybody who has the text can use it
+colour must be registered; the command open does that. Any caller that has the text can use it
 until it expires; close, abort and zero end it, too. The history names all admitted people.`,
 		Args: args("CHANNEL", "NAME", "COLOUR"),
 		RunE: func(cmd *cobra.Command, args []string) error {

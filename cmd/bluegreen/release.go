@@ -141,7 +141,7 @@ func (a *app) abortCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "abort CHANNEL [COLOUR]", Short: "Shift all traffic back to the old code at once",
 		Long: `Abort CHANNEL aborts the release of the channel: all traffic goes to the colour with the old
-code until somebody runs retry or give-up. It works whether another process runs the
+code until an operator runs retry or give-up. It works whether another process runs the
 release or not, and it ends a running deployment. It exits 0 when the new code gets no more
 requests and the release is aborted.
 

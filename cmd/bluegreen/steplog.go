@@ -119,11 +119,10 @@ func writeTimes(out io.Writer, times []run.StepTime) {
 	row := func(t run.StepTime) []string {
 		return []string{t.Step, cell(t.Processes), cell(t.Deployment), cell(t.Hold), cell(t.People), took(t.Total())}
 	}
-	rows, sum := [][]string{{"WHERE THE TIME WENT", "PROCESSES", "DEPLOYMENT", "HOLDS", "PEOPLE", "ALL"}}, run.StepTime{Step: "all"}
+	rows := [][]string{{"WHERE THE TIME WENT", "PROCESSES", "DEPLOYMENT", "HOLDS", "PEOPLE", "ALL"}}
 	for _, t := range times {
 		rows = append(rows, row(t))
-		sum.Processes, sum.Deployment, sum.Hold, sum.People = sum.Processes+t.Processes, sum.Deployment+t.Deployment, sum.Hold+t.Hold, sum.People+t.People
 	}
 	fmt.Fprintln(out)
-	table(out, append(rows, row(sum)))
+	table(out, append(rows, row(run.SumTimes(times))))
 }

@@ -88,7 +88,7 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 	e.Jitter = cmp.Or(p.Jitter, e.Jitter)
 	f := &Forecast{Documents: len(docs)}
 	for i, step := range p.Steps() {
-		s := Foreseen{Step: step, From: f.AtLeast, AtLeast: atLeast(p, step), WaitsFor: waitsFor(p, step)}
+		s := Foreseen{Step: step, From: f.AtLeast, AtLeast: atLeast(p, step), WaitsFor: WaitsFor(p, step)}
 		before := ch
 		for j := range docs {
 			if docs[j].At == i {
@@ -128,8 +128,8 @@ func settle(p *plan.Plan) time.Duration {
 	return cmp.Or(p.Waits.ClientTimeout, store.DefaultClientTimeout) + time.Second
 }
 
-// waitsFor describes the condition for the end of a step, without hold time and gates.
-func waitsFor(p *plan.Plan, s plan.Step) string {
+// WaitsFor describes the condition for the end of a step, without hold time and gates.
+func WaitsFor(p *plan.Plan, s plan.Step) string {
 	const follow = "all processes follow"
 	switch s.Kind {
 	case plan.Close:
@@ -151,6 +151,9 @@ func waitsFor(p *plan.Plan, s plan.Step) string {
 	case plan.Person:
 		if !s.Manual {
 			return "" // only the hold time and the gates remain
+		}
+		if s.Phase != plan.Verifying {
+			return "an operator has deployed " + s.Color.String()
 		}
 		return "a person accepts " + s.Color.String()
 	}

@@ -77,6 +77,9 @@ const (
 // Machine returns the state machine of the release.
 func (r *Record) Machine() *Machine { return r.machine }
 
+// ParsedPlan returns the plan that the release executes. The caller must not change it.
+func (r *Record) ParsedPlan() *plan.Plan { return r.plan }
+
 // Release returns the name of the release.
 func (r *Record) Release() string { return r.plan.Release }
 

@@ -44,6 +44,15 @@ func (r *Record) Times() (times []StepTime) {
 	return times
 }
 
+// SumTimes returns the sum of the durations as a step with the name "all".
+func SumTimes(times []StepTime) StepTime {
+	sum := StepTime{Step: "all"}
+	for _, t := range times {
+		sum.Processes, sum.Deployment, sum.Hold, sum.People = sum.Processes+t.Processes, sum.Deployment+t.Deployment, sum.Hold+t.Hold, sum.People+t.People
+	}
+	return sum
+}
+
 func isDeployment(step string) bool {
 	for _, c := range sdk.Colors {
 		if step == (plan.Step{Kind: plan.DeployTo, Color: c}).String() {

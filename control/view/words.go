@@ -8,13 +8,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Percent returns a colour's share of new requests as a percentage.
 func Percent(share sdk.PerColor[int], color sdk.Color) string {
-	p := 100 * float64(share.Of(color)) / float64(share.Blue+share.Green)
+	p := 100 * gate.Part(share, color)
 	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%.2f", p), "0"), ".") + "%"
 }
 

@@ -155,7 +155,7 @@ func (p *Panel) alarm(ctx context.Context, u user, a *alert) outcome {
 			return failed(channel, err)
 		}
 		if a.StartsAt.Before(lifted) {
-			return outcome{channel, nothing, "somebody has lifted it since the alert began"}
+			return outcome{channel, nothing, "an operator has lifted it since the alert began"}
 		}
 	}
 	if renewed, err := p.store.Renewed(ctx, channel); err != nil {

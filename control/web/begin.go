@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/input/fields"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -96,7 +98,7 @@ func (p *Panel) preview(r *http.Request, b *beginPage, last *run.Record) {
 		return
 	}
 	b.Release, b.First, b.Barred = next.Release, next.First, !p.mayBegin(userOf(r), b.Text, next, last)
-	estate, _, err := view.Estate(r.Context(), p.store, b.Channel)
+	estate, reports, err := view.Estate(r.Context(), p.store, b.Channel)
 	if err == nil {
 		b.Forecast, err = foresight.Look(next, estate)
 	}
@@ -105,6 +107,12 @@ func (p *Panel) preview(r *http.Request, b *beginPage, last *run.Record) {
 		return
 	}
 	b.Forecast.Risks = append(unreported(estate), b.Forecast.Risks...)
+	if p.cfg.risks != nil {
+		b.Forecast.Risks = append(b.Forecast.Risks, p.cfg.risks(reports, estate.Channel.Services)...)
+	}
+	for _, doubt := range fields.Doubts(b.Text) {
+		b.Forecast.Risks = append(b.Forecast.Risks, foresight.Risk{Text: doubt.Error()})
+	}
 }
 
 // unreported returns a risk that names the services without a process. The release waits until a
@@ -177,12 +185,14 @@ type channelPage struct {
 	Others    string // chosen services that are not known yet, separated by commas
 	WhenEmpty sdk.WhenEmpty
 	Wrong     string
+	Problem   string // why the registry cannot be read
 }
 
 type serviceChoice struct {
 	Name   string
 	Chosen bool
 	Owner  string // another channel that contains the service
+	Silent bool   // only the registry knows the service
 }
 
 func (p *Panel) askChannel(w http.ResponseWriter, r *http.Request) {
@@ -207,7 +217,13 @@ func (p *Panel) showChannel(w http.ResponseWriter, r *http.Request, c channelPag
 		p.refuse(w, r, err)
 		return
 	}
-	c.Services, c.Others = choices(known, chosen, c.Channel, rules.Channels())
+	var registered []string
+	if p.cfg.services != nil {
+		if registered, err = p.cfg.services(r.Context()); err != nil {
+			c.Problem = view.Line(err)
+		}
+	}
+	c.Services, c.Others = choices(known, registered, chosen, c.Channel, rules.Channels())
 	status := http.StatusOK
 	if c.Wrong != "" {
 		status = http.StatusUnprocessableEntity
@@ -220,9 +236,9 @@ func (p *Panel) showChannel(w http.ResponseWriter, r *http.Request, c channelPag
 	p.show(w, r, status, "page-channel", c, page{Title: title, Here: pageChannels, Channel: c.Channel})
 }
 
-// choices returns the known services and marks the chosen ones. others lists the chosen services
-// that are not known.
-func choices(known, chosen []string, channel string, channels []*sdk.Channel) (all []serviceChoice, others string) {
+// choices returns the known and the registered services and marks the chosen ones. others lists the
+// remaining chosen services.
+func choices(known, registered, chosen []string, channel string, channels []*sdk.Channel) (all []serviceChoice, others string) {
 	left := map[string]bool{}
 	for _, name := range chosen {
 		left[name] = true
@@ -235,8 +251,8 @@ func choices(known, chosen []string, channel string, channels []*sdk.Channel) (a
 			}
 		}
 	}
-	for _, name := range known {
-		all = append(all, serviceChoice{name, left[name], owner[name]})
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(known, registered)))) {
+		all = append(all, serviceChoice{name, left[name], owner[name], !slices.Contains(known, name)})
 		delete(left, name)
 	}
 	var rest []string
@@ -255,10 +271,7 @@ func (p *Panel) saveChannel(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	c := channelPage{Channel: r.PathValue("channel"), Name: strings.TrimSpace(r.PostFormValue("name")), WhenEmpty: sdk.WhenEmpty(r.PostFormValue("empty"))}
-	services := r.PostForm["service"]
-	for name := range strings.FieldsFuncSeq(r.PostFormValue("others"), func(c rune) bool { return strings.ContainsRune(", ，、\t\r\n", c) }) {
-		services = append(services, name)
-	}
+	services := slices.Concat(r.PostForm["service"], value.Names(r.PostFormValue("others")))
 	u := userOf(r)
 	s := p.as(u)
 	var doc store.Doc

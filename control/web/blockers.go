@@ -11,13 +11,14 @@ import (
 
 // blocker is a reason why a release does not continue, with the action that resolves it.
 type blocker struct {
-	Kind    string // its texts are blocked.KIND and cure.KIND
-	Subject string // a gate or a colour
-	Count   int    // number of processes; 0: the blocker is not about processes
-	Details []string
-	More    int    // number of details that are left out
-	Command string // to run in a shell
-	Who     string // role that can resolve the blocker; the text is who.WHO
+	Kind      string // its texts are blocked.KIND and cure.KIND
+	Subject   string // a gate or a colour
+	Count     int    // number of processes; 0: the blocker is not about processes
+	Details   []string
+	Processes []store.Hold
+	More      int    // number of processes that are left out
+	Command   string // to run in a shell
+	Who       string // role that can resolve the blocker; the text is who.WHO
 }
 
 // The values of [blocker.Who].
@@ -107,7 +108,7 @@ func holdBlockers(channel string, holds []store.Hold) (all []blocker) {
 		}
 		b := &all[i]
 		if b.Count++; b.Count <= maxDetails {
-			b.Details = append(b.Details, h.String())
+			b.Processes = append(b.Processes, h)
 		} else {
 			b.More++
 		}

@@ -89,7 +89,7 @@ func TestHoldBlockers(t *testing.T) {
 		holds[i] = store.Hold{Kind: store.Missing, Service: "order", Boot: "b7"}
 	}
 	all := holdBlockers("checkout", holds)
-	if len(all) != 1 || all[0].Count != 9 || len(all[0].Details) != maxDetails || all[0].More != 9-maxDetails || !strings.Contains(all[0].Command, "agent dead checkout b7") {
+	if len(all) != 1 || all[0].Count != 9 || len(all[0].Processes) != maxDetails || all[0].More != 9-maxDetails || !strings.Contains(all[0].Command, "agent dead checkout b7") {
 		t.Errorf("got %+v", all)
 	}
 }

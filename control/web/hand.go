@@ -1,10 +1,13 @@
 package web
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -37,7 +40,8 @@ type handMove struct {
 
 // legalMoves returns the moves that the store accepts now, with an abort first. It calls the
 // store's own functions to find them. certified contains the colours with a valid certificate.
-func legalMoves(ch *sdk.Channel, certified sdk.PerColor[bool]) (all []handMove) {
+// newest is the result of [newestColor].
+func legalMoves(ch *sdk.Channel, newest sdk.Color, certified sdk.PerColor[bool]) (all []handMove) {
 	if !ch.IsActive() {
 		return []handMove{{Kind: moveActivate, Color: sdk.Blue}}
 	}
@@ -48,7 +52,7 @@ func legalMoves(ch *sdk.Channel, certified sdk.PerColor[bool]) (all []handMove) 
 	}
 	colors := []sdk.Color{ch.Gray(), ch.Gray().Other()}
 	// An abort of the colour with the older code would shift all traffic to the newer code.
-	if newest, _ := growing(ch); ch.Stage.Of(newest) != sdk.Out {
+	if ch.Stage.Of(newest) != sdk.Out {
 		_, err := store.Withdraw(ch, newest)
 		offer(moveAbort, newest, err)
 	}
@@ -75,7 +79,17 @@ func legalMoves(ch *sdk.Channel, certified sdk.PerColor[bool]) (all []handMove) 
 	}
 	_, finish := store.Balance(ch)
 	offer(moveFinish, sdk.Neutral, finish)
-	return markUsual(ch, all)
+	return markUsual(ch, newest, all)
+}
+
+// newestColor returns the colour that got new code last. The stages do not show this: the stable
+// colour has the same stage while it is being drained and after it was opened with new code. If the
+// history cannot be read, it returns the gray colour, which never has the older code.
+func newestColor(ctx context.Context, s *store.Store, ch *sdk.Channel) sdk.Color {
+	if renewed, err := s.Renewed(ctx, ch.Name); err == nil && renewed {
+		return ch.Gray().Other()
+	}
+	return ch.Gray()
 }
 
 // growing returns the colour that gets more traffic next, and its final share: 100 % for the colour
@@ -95,7 +109,7 @@ const (
 
 // percentOf returns a colour's share of new requests.
 func percentOf(ch *sdk.Channel, color sdk.Color) plan.Percent {
-	return plan.Percent(whole * ch.Share.Of(color) / (ch.Share.Blue + ch.Share.Green))
+	return plan.Percent(math.Round(whole * gate.Part(ch.Share, color)))
 }
 
 // shares returns moves to the next smaller and the next larger share in the series in which the
@@ -125,7 +139,7 @@ func shares(ch *sdk.Channel) (all []handMove) {
 
 // markUsual marks the usual next step. It marks none while both colours serve equally, because the
 // release may have just begun or may be about to end.
-func markUsual(ch *sdk.Channel, all []handMove) []handMove {
+func markUsual(ch *sdk.Channel, newest sdk.Color, all []handMove) []handMove {
 	gray, stable := ch.Gray(), ch.Gray().Other()
 	want := handMove{Color: gray}
 	switch {
@@ -135,6 +149,8 @@ func markUsual(ch *sdk.Channel, all []handMove) []handMove {
 		want.Kind = moveOpen
 	case ch.Stage.Of(stable) == sdk.Out:
 		want = handMove{Kind: moveOpen, Color: stable}
+	case ch.Stage.Of(stable) == sdk.Registered && newest == gray:
+		return all // the old code is being drained, or was opened again for an abort
 	case ch.Share.Blue == ch.Share.Green && ch.Stage == sdk.Both(sdk.Full):
 		return all
 	case ch.Share.Blue == ch.Share.Green:
@@ -232,7 +248,7 @@ func certifiedColors(c *channel) (all sdk.PerColor[bool]) {
 // movesOf returns the moves that the page of a channel offers. In a release with a plan, this is
 // only a lift. While an operation runs, it is only an abort.
 func movesOf(c *channel, op *operation) []handMove {
-	all := legalMoves(c.doc, certifiedColors(c))
+	all := legalMoves(c.doc, cmp.Or(c.newest, c.doc.Gray()), certifiedColors(c))
 	if c.release != nil && !c.release.State.Over() {
 		all = slices.DeleteFunc(all, func(m handMove) bool { return m.Kind != moveLift })
 	}

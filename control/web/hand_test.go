@@ -31,6 +31,7 @@ func TestLegalMoves(t *testing.T) {
 		{"blue has 8 percent", sdk.PerColor[int]{Blue: 2, Green: 23}, sdk.PerColor[sdk.Stage]{Blue: sdk.Consuming, Green: sdk.Full}, false, "abort-blue share-4 share-16* share promote-blue close-blue finish"},
 		{"blue has everything", sdk.PerColor[int]{Blue: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Consuming, Green: sdk.Full}, false, "abort-blue share-64 share promote-blue* close-blue finish"},
 		{"blue is accepted", sdk.PerColor[int]{Blue: 1}, sdk.Both(sdk.Full), false, "abort-blue share-64 share close-blue close-green* finish"},
+		{"green is being drained", sdk.PerColor[int]{Blue: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Full, Green: sdk.Registered}, false, "abort-blue share-1 share close-green"},
 		{"green is out", sdk.PerColor[int]{Blue: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Full}, false, "open-green*"},
 		{"green has its half", sdk.Both(1), sdk.PerColor[sdk.Stage]{Blue: sdk.Full, Green: sdk.Consuming}, false, "abort-green share-32 share promote-green close-green finish*"},
 		{"blue was taken to zero", sdk.PerColor[int]{Green: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Registered, Green: sdk.Full}, true, "abort-blue lift-blue* close-blue"},
@@ -46,8 +47,12 @@ func TestLegalMoves(t *testing.T) {
 		if err := ch.Validate(); err != nil {
 			t.Fatalf("%s: %v", tt.name, err)
 		}
+		newest := sdk.Blue
+		if tt.name == "green has its half" {
+			newest = sdk.Green
+		}
 		var got []string
-		for _, m := range legalMoves(ch, sdk.Both(true)) {
+		for _, m := range legalMoves(ch, newest, sdk.Both(true)) {
 			id := m.ID()
 			if m.Main {
 				id += "*"

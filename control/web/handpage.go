@@ -59,7 +59,7 @@ func (p *Panel) moveFor(r *http.Request) (m handMove, doc store.Doc, err error) 
 	legal := func(l handMove) bool {
 		return l.Kind == m.Kind && (l.Color == m.Color || m.Kind == moveActivate || m.Kind == moveShare)
 	}
-	if !slices.ContainsFunc(legalMoves(doc.Channel, sdk.PerColor[bool]{}), legal) {
+	if !slices.ContainsFunc(legalMoves(doc.Channel, newestColor(r.Context(), p.store, doc.Channel), sdk.PerColor[bool]{}), legal) {
 		return m, doc, fmt.Errorf("channel %s: %s: %w at revision %d by %s (%s)", channel, m.Kind, run.ErrIllegal, doc.Revision, doc.Publish.By, doc.Publish.Note)
 	}
 	return m, doc, nil

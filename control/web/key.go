@@ -41,7 +41,7 @@ func (p *Panel) fragments(k key, s *snapshot) []fragment {
 		if c == nil {
 			return []fragment{top}
 		}
-		return append(v.release(k, c, s, p.ops.of(k.channel)), top)
+		return append(v.release(k, c, s, p.ops.of(k.channel).asOf(s.began)), top)
 	case pageMessages:
 		return []fragment{v.messages(s.messages), top}
 	case pageJobs:

@@ -29,6 +29,17 @@ type operation struct {
 // isAbort reports whether the operation shifts all traffic away from a colour at once.
 func (o *operation) isAbort() bool { return o.Abort || o.Move != nil && o.Move.Kind == moveAbort }
 
+// asOf returns the operation for a page with rules that were read at t. An operation that ended
+// later still counts as running. Otherwise the page would offer moves with an outdated revision.
+func (o *operation) asOf(t time.Time) *operation {
+	if o == nil || !o.ended.After(t) {
+		return o
+	}
+	then := *o
+	then.Status = opRunning
+	return &then
+}
+
 // The statuses of an [operation].
 const (
 	opRunning = "running"
@@ -150,6 +161,7 @@ func (p *Panel) begin(ctx context.Context, op *operation, s *store.Store, do fun
 			now.Status, now.Text = opFailed, view.Line(err)
 		}
 		p.ops.set(now)
+		p.poller.wake()
 		answer(err)
 	})
 	select {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -24,6 +25,8 @@ type config struct {
 	traffic  func(context.Context) (Traffic, error)
 	loads    func(context.Context) (map[string]sdk.PerColor[ServiceLoad], error)
 	explain  func(context.Context, view.Question) ([]view.Explanation, error)
+	services func(context.Context) ([]string, error)
+	risks    func([]sdk.Report, []string) []foresight.Risk
 	metrics  http.Handler
 	runs     bool         // the panel runs releases
 	runner   []run.Option // options of the runner
@@ -101,6 +104,18 @@ func WithLoads(f func(context.Context) (map[string]sdk.PerColor[ServiceLoad], er
 // WithExplain sets the function that explains calls, such as [view.Explainer.Explain].
 func WithExplain(f func(context.Context, view.Question) ([]view.Explanation, error)) Option {
 	return optionFunc(func(c *config) { c.explain = f })
+}
+
+// WithServices sets the function that returns the services in the registry. The form of a channel
+// offers them in addition to the services that report.
+func WithServices(f func(context.Context) ([]string, error)) Option {
+	return optionFunc(func(c *config) { c.services = f })
+}
+
+// WithRisks sets a function that finds further risks for the preview of a release. It gets the
+// reports of all processes and the services of the channel.
+func WithRisks(f func(reports []sdk.Report, services []string) []foresight.Risk) Option {
+	return optionFunc(func(c *config) { c.risks = f })
 }
 
 // WithMetrics serves h at /metrics. Every role may read it. On a panel without tokens and login,

@@ -119,6 +119,7 @@ type diffLine struct {
 
 type historyView struct {
 	Channel string
+	Abort   template.HTML
 	Rows    []historyRow
 	May     bool
 }
@@ -137,6 +138,10 @@ func (p *Panel) historyPage(w http.ResponseWriter, r *http.Request) {
 	}
 	v := p.views[languageOf(r)]
 	out := historyView{Channel: name, May: userOf(r).role >= Admin}
+	k := keyOf(r, pageChannels)
+	if c := p.fresh(r.Context(), k, nil).channel(name); c != nil {
+		out.Abort = v.render("abort", v.now(k, c, p.ops.of(name)))
+	}
 	for _, e := range slices.Backward(all) {
 		row := historyRow{Audited: e, Lines: diffLines(e.Changes()), Present: e.Revision == doc.Revision}
 		if ch, err := e.Channel(); err == nil {

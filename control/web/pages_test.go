@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
@@ -19,6 +20,8 @@ import (
 var allPages = []string{
 	"/", "/channels/checkout", "/channels/checkout/services/order", "/channels/checkout/history", "/channels/checkout/say/abort",
 	"/messages", "/jobs", "/explain?channel=checkout", "/login", "/nothing", "/channels/nothing",
+	"/create", "/channels/idle", "/channels/idle/edit", "/channels/idle/begin", "/channels/idle/move/activate?color=blue",
+	"/channels/manual", "/channels/manual/move/share?color=blue", "/channels/manual/move/abort?color=blue", "/channels/manual/move/finish",
 }
 
 // full returns options for all data sources. Every name in their data is the argument name.
@@ -46,6 +49,10 @@ func full(name string) []Option {
 				Carried: []view.Decision{{Channel: name}}, Decision: view.Decision{Channel: name, Reason: sdk.Reason(name), From: sdk.Blue},
 			}}, errors.New(name)
 		}),
+		WithServices(func(context.Context) ([]string, error) { return []string{name}, errors.New(name) }),
+		WithRisks(func([]sdk.Report, []string) []foresight.Risk {
+			return []foresight.Risk{{Field: name, Text: "close " + name, Mend: name}}
+		}),
 		WithLocalUser(name),
 	}
 }
@@ -71,10 +78,23 @@ func TestPagesKeepTheirPolicy(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.begin(func(s *run.State) { s.Status, s.Why = run.Failed, hostile })
+	for _, name := range []string{"idle", "manual"} {
+		if _, err := e.store.Create(t.Context(), name, []string{name}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := e.store.With(store.WithForce(true), store.WithTimeout(0)).Activate(t.Context(), "manual", sdk.Release{ID: hostile}); err != nil {
+		t.Fatal(err)
+	}
+	e.panel.ops.start(&operation{Channel: "manual", By: hostile, Status: opRunning, Text: hostile}) // has the button that stops it
+	e.look()
 	for _, lang := range languages {
 		b := e.browser().with("Accept-Language", lang)
 		for _, path := range allPages {
 			res, page := b.do(http.MethodGet, path, nil)
+			if strings.Contains(page, `data-testid="failure"`) != strings.HasSuffix(path, "/nothing") {
+				t.Errorf("%s: %s", path, res.Status)
+			}
 			if got := res.Header.Get("Content-Security-Policy"); got != policy {
 				t.Errorf("%s: policy %q", path, got)
 			}

@@ -69,9 +69,24 @@ func TestRoles(t *testing.T) {
 		{"GET", "/static/style.css", map[Role]int{Nobody: 200}},
 		{"GET", "/channels/checkout/say/resume", map[Role]int{Nobody: 303, Viewer: 403, Operator: 200}},
 		{"GET", "/channels/checkout/undo/1", map[Role]int{Nobody: 303, Viewer: 403, Admin: 409}},
+		{"GET", "/create", map[Role]int{Nobody: 303, Viewer: 403, Operator: 200}},
+		{"POST", "/create", map[Role]int{Nobody: 401, Viewer: 403, Operator: 422}},
+		{"GET", "/channels/checkout/edit", map[Role]int{Nobody: 303, Viewer: 403, Operator: 200}},
+		{"POST", "/channels/checkout/edit", map[Role]int{Nobody: 401, Viewer: 403, Operator: 422}},
+		{"GET", "/channels/checkout/begin", map[Role]int{Nobody: 303, Viewer: 403, Operator: 409}},
+		{"POST", "/channels/checkout/begin", map[Role]int{Nobody: 401, Viewer: 403, Operator: 409}},
+		{"GET", "/channels/checkout/move/abort", map[Role]int{Nobody: 303, Viewer: 403, Operator: 409}},
+		{"POST", "/channels/checkout/move/abort", map[Role]int{Nobody: 401, Viewer: 403, Operator: 409}},
+		{"POST", "/channels/checkout/stop", map[Role]int{Nobody: 401, Viewer: 403, Operator: 409}},
+		{"GET", "/channels/checkout/override/none", map[Role]int{Nobody: 303, Viewer: 403, Admin: 409}},
 		{"POST", "/channels/checkout/override/none", map[Role]int{Nobody: 401, Viewer: 403, Admin: 409}},
 		{"POST", "/channels/checkout/undo/1", map[Role]int{Nobody: 401, Viewer: 403, Admin: 409}},
 		{"POST", "/channels/checkout/say/resume", map[Role]int{Nobody: 401, Viewer: 403, Operator: 303, Admin: 409}}, // already resumed
+	}
+	for _, route := range regexp.MustCompile(`handle\("(\w+ [^"]+)", (?:Operator|Admin)`).FindAllStringSubmatch(sources(t), -1) {
+		if !regexp.MustCompile(`\{` + regexp.MustCompile(`\{\w+\}`).ReplaceAllString(route[1], `\w+`) + " ").MatchString(fmt.Sprint(tests)) {
+			t.Errorf("the route %s has no case", route[1])
+		}
 	}
 	browsers := map[Role]*browser{Nobody: e.browser()}
 	for role, secret := range secrets {

@@ -33,6 +33,7 @@ type channel struct {
 	doc     *sdk.Channel
 	release *run.Record // nil: the channel never had one
 	board   *view.Board // nil: the channel is idle and no page shows it
+	newest  sdk.Color   // see [newestColor]; set only in a release without a plan
 	samples []sample
 	moments []moment
 	from    origin                 // source of the last moment
@@ -245,6 +246,9 @@ func (p *poller) channel(ctx context.Context, doc *sdk.Channel, reports func() (
 	}
 	c.doc, c.board, c.release, c.problem = board.Channel, board, board.Release, board.Unattended
 	c.unattended = p.isUnattended(ctx, c.release)
+	if c.doc.IsActive() && (c.release == nil || c.release.State.Over()) {
+		c.newest = newestColor(ctx, p.store, c.doc)
+	}
 	m := p.measures[doc.Name]
 	if m == nil {
 		m = &measure{}

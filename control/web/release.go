@@ -2,9 +2,11 @@ package web
 
 import (
 	"cmp"
-	"slices"
+	"fmt"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/foresight"
+	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/view"
@@ -13,8 +15,11 @@ import (
 
 // release renders the parts of a channel's page.
 func (v *views) release(k key, c *channel, s *snapshot, op *operation) []fragment {
-	parts := []fragment{
-		v.part("now", v.now(k, c, op)),
+	now := v.now(k, c, op)
+	return []fragment{
+		v.part("abort", now),
+		v.part("now", now),
+		v.part("times", stepTimes(c.release)),
 		v.part("steps", v.steps(c.release)),
 		v.part("compare", v.compare(c, k.service)),
 		v.part("gates", gatesView{newGates(c), k.role >= Admin}),
@@ -23,7 +28,6 @@ func (v *views) release(k key, c *channel, s *snapshot, op *operation) []fragmen
 		v.part("calls", newCalls(c.doc, s.traffic)),
 		v.part("log", newLog(c.release)),
 	}
-	return parts
 }
 
 // nowView is the summary of a release: the serving colour, the current step and the possible
@@ -37,7 +41,11 @@ type nowView struct {
 	Why      string
 	Step, Of int
 	Next     string
-	Until    time.Time // end of the hold
+	Until    time.Time     // end of the hold
+	WaitsFor string        // the condition that ends the step
+	WaitLeft time.Duration // the shortest remaining time; 0: unknown
+	Abort    *abortButton  // nil: no abort is possible
+	NoAbort  string        // why not, if the operator may expect one
 	Since    time.Time
 	Serves   string
 	Active   bool
@@ -69,6 +77,10 @@ type colorView struct {
 	Certificate string // drained, forced, revoked; "": none
 }
 
+// abortButton is the link to the confirmation of an abort. It has its own place on all pages of a
+// channel.
+type abortButton struct{ ID, Link, Text string }
+
 // action is a button.
 type action struct {
 	Input   run.Input
@@ -95,13 +107,29 @@ func (v *views) now(k key, c *channel, op *operation) nowView {
 	switch {
 	case rec != nil && !rec.State.Over():
 		v.running(&n, rec)
+		if b := c.board; b != nil && b.WaitsFor != "" {
+			n.WaitsFor, n.WaitLeft = b.WaitsFor, b.WaitLeft
+		}
 	case ch.IsActive():
-		n.Status, n.Release, n.Line = "by-hand", ch.Release.ID, v.say("release.now.by-hand")
+		v.byHand(&n, ch)
 	case rec != nil:
 		n.Status, n.Release, n.Since = string(rec.State.Status), rec.Release(), rec.Since
 		n.Line = v.say("release.now." + n.Status)
 	}
 	return n
+}
+
+// byHand fills in a release without a plan.
+func (v *views) byHand(n *nowView, ch *sdk.Channel) {
+	n.Status, n.Release, n.Line = "by-hand", ch.Release.ID, v.say("release.now.by-hand")
+	if len(n.Moves) > 0 && n.Moves[0].Kind == moveAbort {
+		m := n.Moves[0]
+		n.Abort = &abortButton{"move-" + m.ID(), fmt.Sprintf("%s/move/abort?color=%s&at=%d", channelPath(ch.Name), m.Color, ch.Revision), v.move(m)}
+		n.Moves = n.Moves[1:]
+	}
+	if stable := ch.Gray().Other(); ch.Stage.Of(stable) == sdk.Out {
+		n.NoAbort = v.say("release.abort-closed", v.color(stable))
+	}
 }
 
 // running fills in a release that is not over.
@@ -124,9 +152,17 @@ func (v *views) running(n *nowView, rec *run.Record) {
 	if st.Status == run.Holding {
 		n.Until = rec.Since.Add(rec.Step().Hold)
 	}
-	legal := rec.Legal()
-	slices.SortStableFunc(legal, func(a, b run.Input) int { return rank(a) - rank(b) })
-	for _, in := range legal {
+	if st.Status == run.Running {
+		n.WaitsFor = foresight.WaitsFor(rec.ParsedPlan(), rec.Step())
+	}
+	if phase := rec.Step().Phase; phase == plan.Redeploying || phase == plan.Balancing {
+		n.NoAbort = v.say("release.abort-late")
+	}
+	for _, in := range rec.Legal() {
+		if in == run.Abort {
+			n.Abort = &abortButton{"say-abort", fmt.Sprintf("%s/say/abort?at=%d", channelPath(rec.Channel), rec.Revision), v.say("say.abort")}
+			continue
+		}
 		n.Actions = append(n.Actions, action{
 			Input: in, Channel: rec.Channel, At: rec.Revision, Direct: in == run.Pause,
 			Main: in == run.Continue && st.Status == run.Waiting || in == run.Retry || in == run.Resume,
@@ -134,12 +170,13 @@ func (v *views) running(n *nowView, rec *run.Record) {
 	}
 }
 
-// rank sorts an abort first, so that its button is always in the same place.
-func rank(in run.Input) int {
-	if in == run.Abort {
-		return 0
+// stepTimes returns the durations of the steps of a release that is over, and then their sum.
+func stepTimes(rec *run.Record) []run.StepTime {
+	if rec == nil || !rec.State.Over() {
+		return nil
 	}
-	return 1
+	times := rec.Times()
+	return append(times, run.SumTimes(times))
 }
 
 // oldCode returns the colour that keeps the old code until the end.
@@ -164,7 +201,7 @@ func bar(ch *sdk.Channel) []barPart {
 		share = sdk.Both(1)
 	}
 	const least = 4
-	blue := 1000 * share.Blue / (share.Blue + share.Green)
+	blue := int(1000 * gate.Part(share, sdk.Blue))
 	if share.Blue > 0 && share.Green > 0 {
 		blue = min(max(blue, least), 1000-least)
 	}

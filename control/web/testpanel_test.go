@@ -257,3 +257,12 @@ func tokens(t *testing.T) (Option, map[Role]string) {
 	}
 	return WithTokens(all...), secrets
 }
+
+func wantContains(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("want %q in\n%s", part, text)
+		}
+	}
+}

@@ -25,6 +25,7 @@ func loadViews() (map[string]*views, error) {
 		}
 		t, err := template.New(lang).Funcs(template.FuncMap{
 			"t": w.say, "moment": w.moment, "color": w.color, "path": url.PathEscape,
+			"message": w.message, "took": took,
 			"rowid": rowID, "tab": newTab, "move": w.move, "moveeffect": w.moveEffect, "step": w.step, "blocked": w.blocked, "both": func() []sdk.Color { return sdk.Colors[:] }, "add": func(a, b int) int { return a + b },
 		}).ParseFS(files, "templates/*.html")
 		if err != nil {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"embed"
 	"encoding/json"
 	"fmt"
@@ -20,8 +21,9 @@ var files embed.FS
 
 // words contains the texts of one language.
 type words struct {
-	Lang  string // language code for HTML
-	texts map[string]string
+	Lang     string // language code for HTML
+	texts    map[string]string
+	messages []translation
 }
 
 // languages are the languages of the panel, with the default first.
@@ -39,7 +41,10 @@ func loadWords(lang string) (*words, error) {
 	if err := json.Unmarshal(text, &w.texts); err != nil {
 		return nil, fmt.Errorf("text/%s.json: %w", lang, err)
 	}
-	return w, nil
+	if lang != languages[0] {
+		w.messages, err = loadTranslations(lang)
+	}
+	return w, err
 }
 
 const languageCookie = "bluegreen_lang"
@@ -54,7 +59,8 @@ func languageOf(r *http.Request) string {
 	return languages[i]
 }
 
-// say returns a text, formatted with args. It returns the name if the text is missing.
+// say returns a text, formatted with args. It returns the name if the text is missing. If the
+// first argument is 1, it prefers the text NAME.one.
 func (w *words) say(name string, args ...any) string {
 	text, ok := w.texts[name]
 	if !ok {
@@ -62,6 +68,9 @@ func (w *words) say(name string, args ...any) string {
 	}
 	if len(args) == 0 {
 		return text
+	}
+	if args[0] == 1 {
+		text = cmp.Or(w.texts[name+".one"], text)
 	}
 	return fmt.Sprintf(text, args...)
 }
@@ -81,6 +90,14 @@ func (w *words) step(s plan.Step) string {
 		}
 	}
 	return w.say("step."+string(s.Kind), w.color(s.Color))
+}
+
+// took formats a measured duration.
+func took(d time.Duration) string {
+	if d == 0 {
+		return "–"
+	}
+	return d.Round(time.Second / 10).String()
 }
 
 // moment renders a time in UTC. The browser converts it to the user's time zone.

@@ -72,7 +72,7 @@ func TestLanguagesAreComplete(t *testing.T) {
 			}
 		}
 		for name, text := range texts {
-			if !asked[name] && !slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) }) && strings.Contains(name, ".") && !strings.HasSuffix(name, ".title") {
+			if !asked[strings.TrimSuffix(name, ".one")] && !slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) }) && strings.Contains(name, ".") && !strings.HasSuffix(name, ".title") {
 				t.Errorf("%s: nobody asks for %q", lang, name)
 			}
 			if got, want := verbs(text), verbs(english[name]); got != want {

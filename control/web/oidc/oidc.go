@@ -69,7 +69,7 @@ func New(cfg Config) (*Provider, error) {
 	case cfg.ClientID == "":
 		return nil, errors.New("oidc: no client id")
 	case len(cfg.Roles) == 0 && cfg.Others == web.Nobody:
-		return nil, errors.New("oidc: nobody has a role")
+		return nil, errors.New("oidc: no group has a role")
 	}
 	cfg.Name, cfg.Claim = cmp.Or(cfg.Name, issuer.Hostname()), cmp.Or(cfg.Claim, "groups")
 	if cfg.Client == nil {

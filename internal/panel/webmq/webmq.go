@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/web"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
@@ -120,4 +121,12 @@ func group(g *handover.Group) web.ConsumerGroup {
 		}
 	}
 	return out
+}
+
+// Risks returns a risk for each topic to which only some processes of a service subscribe.
+func Risks(reports []sdk.Report, services []string) (risks []foresight.Risk) {
+	for _, u := range handover.FindUneven(reports, services) {
+		risks = append(risks, foresight.Risk{Text: u.Service + ": " + u.String()})
+	}
+	return risks
 }

@@ -5,6 +5,7 @@ package webregistry
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -35,13 +36,13 @@ type Records struct {
 
 // Instances returns the enabled instances of a service, as callers may see them.
 func (r *Records) Instances(_ context.Context, service string) ([]view.Instance, error) {
-	found, err := r.enabled([]string{service})
+	found, err := r.enabled(func(s string) bool { return s == service })
 	return found[service], err
 }
 
 // Registry returns the enabled instances of several services, for [store.WithRegistry].
 func (r *Records) Registry(_ context.Context, services []string) (map[string][]store.Instance, error) {
-	found, err := r.enabled(services)
+	found, err := r.enabled(func(s string) bool { return slices.Contains(services, s) })
 	out := map[string][]store.Instance{}
 	for service, list := range found {
 		for _, i := range list {
@@ -51,8 +52,15 @@ func (r *Records) Registry(_ context.Context, services []string) (map[string][]s
 	return out, err
 }
 
-// enabled returns the enabled instances of the given services, by service.
-func (r *Records) enabled(services []string) (map[string][]view.Instance, error) {
+// Services returns the services that have an enabled instance, sorted. It leaves out the records
+// that dubbo writes for consumers.
+func (r *Records) Services(context.Context) ([]string, error) {
+	found, err := r.enabled(func(s string) bool { return s != "" && !strings.HasPrefix(s, "consumers:") })
+	return slices.Sorted(maps.Keys(found)), err
+}
+
+// enabled returns the enabled instances of the wanted services, by service.
+func (r *Records) enabled(isWanted func(service string) bool) (map[string][]view.Instance, error) {
 	proxy, end, err := r.Open()
 	if err != nil {
 		return nil, fmt.Errorf("registry: %w", err)
@@ -64,7 +72,7 @@ func (r *Records) enabled(services []string) (map[string][]view.Instance, error)
 	}
 	found := map[string][]view.Instance{}
 	for _, name := range names {
-		if !slices.Contains(services, name) && !strings.HasPrefix(name, "providers:") {
+		if !isWanted(name) && !strings.HasPrefix(name, "providers:") {
 			continue
 		}
 		list, err := proxy.Instances(r.Group, name)
@@ -72,7 +80,7 @@ func (r *Records) enabled(services []string) (map[string][]view.Instance, error)
 			return nil, fmt.Errorf("registry: %s: %w", name, err)
 		}
 		for _, h := range list {
-			if service := owner(name, h); slices.Contains(services, service) && h.Enable {
+			if service := owner(name, h); isWanted(service) && h.Enable {
 				found[service] = append(found[service], newInstance(name, h))
 			}
 		}

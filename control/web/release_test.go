@@ -1,0 +1,112 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/foresight"
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// wantAbort checks that all pages of the channel have the abort button in its own place.
+func (e *testPanel) wantAbort(id string) {
+	e.t.Helper()
+	e.look()
+	for _, path := range []string{"", "/services/order", "/history"} {
+		wantContains(e.t, e.browser().get("/channels/checkout"+path), `</nav>`+"\n"+`<div id="abort" class="right"><a id="`+id+`"`)
+	}
+}
+
+// An abort drains green only after green has got new code, whatever its stage is.
+func TestAbortSparesOldCode(t *testing.T) {
+	e := newTestPanel(t)
+	b := e.browser()
+	e.press(b, "activate")
+	if _, err := e.store.Share(t.Context(), "checkout", sdk.PerColor[int]{Blue: 1}); err != nil {
+		t.Fatal(err)
+	}
+	e.press(b, "close-green")
+	e.look()
+	wantContains(t, b.get("/channels/checkout"), "<button disabled>Abort", "first open green")
+	e.press(b, "open-green")
+	e.wantAbort("move-abort-blue")
+	if status, _ := b.post("/channels/checkout/move/abort", url.Values{"at": {fmt.Sprint(e.revision())}, "color": {"green"}}); status != http.StatusConflict {
+		t.Fatalf("abort of the old code: got %d, want a conflict", status)
+	}
+	e.press(b, "close-green")
+	e.deploy(sdk.Green)
+	for _, id := range []string{"open-green", "share-1", "promote-green"} {
+		e.press(b, id)
+		e.wantAbort("move-abort-green")
+	}
+}
+
+func TestServicePageHasAbortAndBlockers(t *testing.T) {
+	e := newTestPanel(t)
+	e.begin(func(s *run.State) { s.Status, s.Was = run.Paused, run.Running })
+	e.wantAbort("say-abort")
+	wantContains(t, e.browser().get("/channels/checkout/services/order"), "blocker-paused")
+}
+
+func TestWaitsAndTimes(t *testing.T) {
+	e := newTestPanel(t)
+	b := e.browser()
+	wantContains(t, b.get("/channels/checkout/begin"), "nothing is in flight for", "an operator has deployed blue")
+	rec := e.begin(nil)
+	e.look()
+	wantContains(t, b.get("/channels/checkout"), "Waits for: all processes follow")
+	c, v := *e.panel.poller.latest().channel("checkout"), e.panel.views["en"]
+	c.board = &view.Board{Status: &store.Status{}, WaitsFor: "blue stays quiet", WaitLeft: 7 * time.Second}
+	wantContains(t, string(v.render("now", v.now(key{}, &c, nil))), "blue stays quiet", "at least 7s more")
+	began := rec.Log[0].At
+	rec.Log = append(rec.Log, run.Change{At: began.Add(3 * time.Second), Step: "activate", Status: run.Waiting}, run.Change{At: began.Add(time.Minute), Step: "finish", Status: run.Completed})
+	e.move(rec, func(s *run.State) { s.Status = run.Completed })
+	e.look()
+	wantContains(t, b.get("/channels/checkout"), "Where the time went", ">3s<", ">57s<", ">1m0s<")
+}
+
+// The preview has the warnings of the command plan.
+func TestPreviewWarnings(t *testing.T) {
+	e := newTestPanel(t, WithRisks(func(reports []sdk.Report, services []string) []foresight.Risk {
+		return []foresight.Risk{{Text: fmt.Sprint(len(reports), services)}}
+	}))
+	text := strings.Replace(brief, "{manual: true}", "{manual: true, services: [order，payment]}", 1)
+	for lang, want := range map[string]string{"en": "the comma is full-width", "zh": "全角逗号"} {
+		_, page := e.browser().with("Accept-Language", lang).post("/channels/checkout/begin", url.Values{"at": {"1"}, "plan": {text}})
+		wantContains(t, page, want, "4 [order payment]")
+	}
+}
+
+func TestServicesFromRegistry(t *testing.T) {
+	e := newTestPanel(t, WithServices(func(context.Context) ([]string, error) { return []string{"ledger", "order"}, nil }))
+	page := e.browser().get("/create")
+	wantContains(t, page, `ledger <span class="dim">(no SDK reports)`, "service-payment")
+	if strings.Count(page, "service-order") != 1 || strings.Count(page, "no SDK reports") != 1 {
+		t.Errorf("want order once, as a service that reports\n%s", page)
+	}
+	e = newTestPanel(t, WithServices(func(context.Context) ([]string, error) { return nil, errors.New("no permission") }))
+	wantContains(t, e.browser().get("/create"), "no permission", "service-payment")
+}
+
+// The page offers the next moves only with rules that were read after the last move.
+func TestNoMovesFromOutdatedRules(t *testing.T) {
+	e := newTestPanel(t)
+	e.press(e.browser(), "activate")
+	e.look()
+	before := e.panel.poller.latest()
+	e.press(e.browser(), "close-blue")
+	for _, f := range e.panel.fragments(key{page: pageRelease, channel: "checkout", lang: "en", role: Admin}, before) {
+		if f.id == "now" && moveLinks.MatchString(string(f.html)) {
+			t.Errorf("got outdated moves\n%s", f.html)
+		}
+	}
+}

@@ -1,0 +1,142 @@
+// Package webtraces derives the panel's call graph from received traces. It is for development,
+// where there is no Prometheus, and keeps only the newest spans in memory.
+package webtraces
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"mime"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing/crossings"
+)
+
+const (
+	maxSpans = 20_000
+	maxBody  = 20 << 20 // bytes, after decompression
+)
+
+// The content types of OTLP.
+const (
+	typeJSON     = "application/json"
+	typeProtobuf = "application/x-protobuf"
+)
+
+// Recorder receives spans by OTLP over HTTP. The zero value is ready for concurrent use.
+type Recorder struct {
+	mu    sync.Mutex
+	spans []crossings.Span
+}
+
+// ServeHTTP handles an export request.
+func (r *Recorder) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	kind, _, _ := mime.ParseMediaType(req.Header.Get("Content-Type"))
+	text, err := bodyAsJSON(w, req, kind)
+	if err == nil {
+		err = crossings.Read(bytes.NewReader(text), r.add)
+	}
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	w.Header().Set("Content-Type", kind)
+	if kind == typeJSON {
+		_, _ = io.WriteString(w, "{}") // the client may have disconnected
+	}
+}
+
+func bodyAsJSON(w http.ResponseWriter, req *http.Request, kind string) (text []byte, err error) {
+	if kind != typeJSON && kind != typeProtobuf {
+		return nil, errors.New("want " + typeProtobuf + " or " + typeJSON)
+	}
+	body := req.Body
+	if req.Header.Get("Content-Encoding") == "gzip" {
+		if body, err = gzip.NewReader(body); err != nil {
+			return nil, err
+		}
+	}
+	if text, err = io.ReadAll(http.MaxBytesReader(w, body, maxBody)); err != nil || kind == typeJSON {
+		return text, err
+	}
+	var data tracepb.TracesData
+	if err := proto.Unmarshal(text, &data); err != nil {
+		return nil, err
+	}
+	return protojson.Marshal(&data)
+}
+
+func (r *Recorder) add(s crossings.Span) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.spans = append(r.spans[max(0, len(r.spans)+1-maxSpans):], s)
+}
+
+// Traffic implements the function for [web.WithTraffic]. A span whose parent belongs to another
+// service counts as one call.
+func (r *Recorder) Traffic(context.Context) (web.Traffic, error) {
+	r.mu.Lock()
+	spans := r.spans // add never changes an element
+	r.mu.Unlock()
+	edges := countCalls(spans)
+	checker := crossings.New(crossings.WithFound(func(x crossings.Crossing) {
+		hops := slices.CompactFunc(x.Path, func(a, b crossings.Hop) bool { return a.Service == b.Service })
+		if n := len(hops); n > 1 {
+			pair := [2]string{hops[n-2].Service, hops[n-1].Service}
+			if e, ok := edges[pair]; ok {
+				e.Crossed++
+				edges[pair] = e
+			}
+		}
+	}))
+	for _, s := range spans {
+		checker.Add(s, time.Time{})
+	}
+	checker.End()
+	t := web.Traffic{Edges: slices.Collect(maps.Values(edges))}
+	for _, c := range checker.Summary().Counts {
+		t.Crossings = append(t.Crossings, web.Crossing{Channel: c.Channel, Reason: c.Reason, Count: int64(c.Count)})
+	}
+	return t, nil
+}
+
+// countCalls returns the calls by caller and callee.
+func countCalls(spans []crossings.Span) map[[2]string]web.Edge {
+	type spanID struct {
+		trace crossings.TraceID
+		span  crossings.SpanID
+	}
+	services := make(map[spanID]string, len(spans))
+	for _, s := range spans {
+		services[spanID{s.Trace, s.ID}] = s.Service
+	}
+	edges := map[[2]string]web.Edge{}
+	for _, s := range spans {
+		caller := services[spanID{s.Trace, s.Parent}]
+		if caller == "" || caller == s.Service {
+			continue
+		}
+		pair := [2]string{caller, s.Service}
+		e := edges[pair]
+		e.From, e.To = caller, s.Service
+		if s.Color == sdk.Neutral {
+			e.Neutral++
+		} else {
+			e.Calls = e.Calls.With(s.Color, e.Calls.Of(s.Color)+1)
+		}
+		edges[pair] = e
+	}
+	return edges
+}
