@@ -133,7 +133,7 @@ func (p *page) visit(path string) {
 
 // Widths of windows on a desktop and on a phone.
 const (
-	wide   = 1440
+	wide   = 1400
 	narrow = 390
 )
 

@@ -39,13 +39,14 @@ func (e *testPanel) finished() {
 	}
 }
 
-// TestFirstRelease begins with a panel without channels. Clicks create a channel, write a plan and
+// TestFirstRelease begins with an empty group of a real Nacos. Clicks create a channel, write a plan and
 // perform the release. The new code is bad at first: the release is aborted and continues with a
 // fix. The panel runs the release.
 func TestFirstRelease(t *testing.T) {
-	e := newEmptyPanel(t, web.WithRuns(run.WithPoll(20*time.Millisecond)))
+	e := newNacosPanel(t, web.WithRuns(run.WithPoll(200*time.Millisecond)))
 	p := e.open("/")
 	p.click("create")
+	p.wait("a service that only the registry knows", at("service-ledger"))
 	p.fill("name", "checkout")
 	for _, s := range services {
 		p.click("service-" + s)
@@ -81,6 +82,7 @@ func TestFirstRelease(t *testing.T) {
 		p.click("say-promote")
 		p.click("go")
 	}
+	t.Logf("times of the steps: %v", e.record().Times())
 	if !aborted {
 		t.Error("the release was never aborted")
 	}
@@ -105,8 +107,8 @@ func (p *page) slide(keys, want string) {
 	p.click("go")
 }
 
-// TestReleaseByHand performs a release without a plan. While a step waits for processes, the page
-// offers no next one, so each click waits until the step before it has ended.
+// TestReleaseByHand performs a release without a plan, with an abort and a fix. While a step waits
+// for processes, the page offers no next one, so each click waits until the step before it has ended.
 func TestReleaseByHand(t *testing.T) {
 	e := newTestPanel(t)
 	p := e.open("/channels/checkout")
@@ -116,6 +118,14 @@ func TestReleaseByHand(t *testing.T) {
 	e.upgrade(sdk.Blue)
 	p.press("open-blue")
 	p.press("share-1")
+	p.wait("blue has its first share", at("move-share-2"))
+	p.press("abort-blue")
+	p.wait("all traffic is on the old code", at("move-open-blue"))
+	if doc, err := e.store.Document(t.Context(), "checkout"); err != nil || doc.Share.Blue != 0 || doc.Stage.Green != sdk.Full {
+		t.Fatalf("after the abort: %+v, %v", doc.Channel, err)
+	}
+	e.upgrade(sdk.Blue) // the fix
+	p.press("open-blue")
 	p.slide(kb.End, "100")
 	p.press("promote-blue")
 	p.press("close-green")

@@ -8,20 +8,40 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
+	"github.com/bluegreen-go/bluegreen/integration/nacos"
 )
 
-func TestMain(m *testing.M) { os.Exit(loopback.Shared(tidy{m}, Prepare)) }
+func TestMain(m *testing.M) { os.Exit(loopback.Shared(tidy{m}, Prepare, nacos.Prepare)) }
+
+const nacosSDK = "github.com/nacos-group/nacos-sdk-go/v2/"
+
+// thirdParty lists the goroutines that nacos-sdk-go leaves behind (see internal/test/leakcheck), and
+// the one that waits for a Nacos server of this binary, which stops after the check.
+var thirdParty = []string{
+	nacosSDK + "clients/naming_client/naming_http.(*PushReceiver).startServer.func1",
+	nacosSDK + "clients/config_client.(*ConfigClient).asyncNotifyListenConfig.func1",
+	nacosSDK + "common/remote/rpc.(*RpcClient).reconnect",
+	nacosSDK + "common/remote/rpc.(*RpcClient).notifyConnectionChange",
+	"gopkg.in/natefinch/lumberjack%2ev2.(*Logger).millRun",
+	"google.golang.org/grpc/internal/grpcsync.(*CallbackSerializer).run",
+	"google.golang.org/grpc.(*addrConn).resetTransportAndUnlock",
+	"os/exec.(*Cmd).Wait",
+}
 
 // tidy closes the browser after the last test and then checks for leaked goroutines.
 type tidy struct{ *testing.M }
 
 func (t tidy) Run() int {
+	ignore := []goleak.Option{goleak.IgnoreCurrent()}
+	for _, function := range thirdParty {
+		ignore = append(ignore, goleak.IgnoreAnyFunction(function))
+	}
 	code := t.M.Run()
 	chromium.close()
 	if code != 0 {
 		return code
 	}
-	if err := goleak.Find(); err != nil {
+	if err := goleak.Find(ignore...); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}

@@ -8,7 +8,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
@@ -55,7 +57,7 @@ func connected() []web.Option {
 }
 
 // TestPages checks the usability of each page during a release: it must fit into the width of the
-// window, and axe-core must find no serious problem.
+// window, and axe-core must find no problem.
 func TestPages(t *testing.T) {
 	e := newTestPanel(t, connected()...)
 	e.release(byHand)
@@ -67,20 +69,50 @@ func TestPages(t *testing.T) {
 		p.click("go")
 		p.stop(seen)
 	}
+	e.sendTraffic()
 	e.others()
 	looks := []struct{ name, path string }{
-		{"channels", "/"}, {"release", "/channels/checkout"}, {"service", "/channels/checkout/services/order"}, {"history", "/channels/checkout/history"},
+		{"channels", "/"}, {"history", "/channels/checkout/history"},
 		{"abort", "/channels/checkout/say/abort"}, {"messages", "/messages"}, {"jobs", "/jobs"}, {"explain", "/explain?channel=checkout&to=payment"},
 		{"undo", fmt.Sprintf("/channels/checkout/undo/%d", e.undoable())},
 		{"create", "/create"}, {"edit", "/channels/idle/edit"}, {"begin", "/channels/idle/begin"}, {"idle", "/channels/idle"},
 		{"by-hand", "/channels/shop"}, {"move-share", "/channels/shop/move/share?color=blue"}, {"move-abort", "/channels/shop/move/abort?color=blue"},
+		{"release", "/channels/checkout"}, {"service", "/channels/checkout/services/order"}, // last, because they wait for the traffic
 	}
 	for _, lang := range []string{"en", "zh"} {
 		p.visit("/preferences?lang=" + lang)
 		for _, l := range looks {
 			p.visit(l.path)
+			if l.name == "release" || l.name == "service" {
+				p.wait("the comparison finds the slow colour", at("compare-said")+`?.classList.contains("worse") && `+at("chart-p99"))
+			}
 			p.everyWay(l.name, lang)
 		}
+	}
+}
+
+// sendTraffic counts requests in all processes until the test ends. Blue is slower than green.
+func (e *testPanel) sendTraffic() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	var senders sync.WaitGroup
+	e.t.Cleanup(senders.Wait)
+	for _, client := range e.clients {
+		color, count := client.Identity().Color, client.Activity().Counter("checkout")
+		requests, latency := 450, 20*time.Millisecond
+		if color == sdk.Blue {
+			requests, latency = 50, 80*time.Millisecond
+		}
+		senders.Go(func() {
+			for tick := time.Tick(250 * time.Millisecond); e.t.Context().Err() == nil; <-tick {
+				for range requests {
+					count.Drew(color)
+					count.Begin(color)
+					count.Took(latency)
+					count.End(color)
+				}
+			}
+		})
 	}
 }
 
@@ -112,6 +144,7 @@ func (p *page) everyWay(name, lang string) {
 		if p.eval("document.documentElement.scrollWidth - innerWidth", &wider); wider > 0 {
 			p.t.Errorf("%s in %s is %d pixels wider than a window of %d", name, lang, wider, width)
 		}
+		p.checkAbortPlace(name)
 		for _, theme := range []string{"light", "dark"} {
 			p.theme(theme)
 			look := fmt.Sprintf("%s-%s-%d-%s", name, lang, width, theme)
@@ -121,6 +154,20 @@ func (p *page) everyWay(name, lang string) {
 			}
 		}
 	}
+}
+
+// checkAbortPlace checks that the abort button is at the top right, also at the end of the page.
+func (p *page) checkAbortPlace(name string) {
+	p.t.Helper()
+	if !slices.Contains([]string{"release", "service", "history", "by-hand"}, name) {
+		return
+	}
+	p.wait(name+": the abort button is at the top right", `(() => {
+		scrollTo(0, document.body.scrollHeight);
+		const box = document.querySelector("#abort a").getBoundingClientRect();
+		scrollTo(0, 0);
+		return box.top >= 0 && box.top < 200 && innerWidth - box.right < 60;
+	})()`)
 }
 
 // TestViolationsAreSeen checks that a violation of the panel's content security policy counts as an
@@ -177,7 +224,7 @@ func (p *page) picture(name string) {
 	}
 }
 
-// accessible fails the test for all problems that axe-core classifies as serious or critical.
+// accessible fails the test for all problems that axe-core finds.
 func (p *page) accessible(what string) {
 	p.t.Helper()
 	script, err := loadAxe()
@@ -186,7 +233,7 @@ func (p *page) accessible(what string) {
 	}
 	var found []finding
 	p.eval("window.axe !== undefined || (() => {"+script+"})() || true", nil)
-	p.eval(`axe.run({resultTypes: ["violations"]}).then((r) => r.violations.filter((v) => v.impact === "serious" || v.impact === "critical"))`, &found)
+	p.eval(`axe.run({resultTypes: ["violations"]}).then((r) => r.violations)`, &found)
 	for _, f := range found {
 		p.t.Errorf("%s: %s", what, f)
 	}

@@ -34,11 +34,11 @@ gates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true
 
 var services = []string{"order", "payment"}
 
-// testPanel contains the panel with an in-memory backend, SDK clients that follow the rules like
+// testPanel contains the panel, SDK clients that follow the rules like
 // services, and a runner for releases.
 type testPanel struct {
 	t       *testing.T
-	memory  *store.Memory
+	connect connector
 	store   *store.Store
 	options []web.Option
 	address string
@@ -51,10 +51,15 @@ type testPanel struct {
 	boots   int
 }
 
-// newTestPanel returns a panel with the channel checkout.
+// connector connects a new process to the backend.
+type connector func() (sdk.Source, sdk.Reporter, error)
+
+// newTestPanel returns a panel with a backend in memory and the channel checkout.
 func newTestPanel(t *testing.T, opts ...web.Option) *testPanel {
 	t.Helper()
-	e := newEmptyPanel(t, opts...)
+	t.Parallel()
+	memory := store.NewMemory()
+	e := newEmptyPanel(t, memory, func() (sdk.Source, sdk.Reporter, error) { return memory, memory.Reporter(), nil }, opts...)
 	if _, err := e.store.Create(t.Context(), "checkout", services); err != nil {
 		t.Fatal(err)
 	}
@@ -62,12 +67,11 @@ func newTestPanel(t *testing.T, opts ...web.Option) *testPanel {
 }
 
 // newEmptyPanel returns a panel without channels. The services are running.
-func newEmptyPanel(t *testing.T, opts ...web.Option) *testPanel {
+func newEmptyPanel(t *testing.T, backend store.Backend, connect connector, opts ...web.Option) *testPanel {
 	t.Helper()
-	t.Parallel()
-	e := &testPanel{t: t, memory: store.NewMemory(), clients: map[string]*sdk.Client{}}
+	e := &testPanel{t: t, connect: connect, clients: map[string]*sdk.Client{}}
 	e.options = append([]web.Option{web.WithPoll(50 * time.Millisecond), web.WithLogger(slog.New(slog.DiscardHandler))}, opts...)
-	e.store = store.New(e.memory, store.WithAuthor("ann"), store.WithPoll(10*time.Millisecond), store.WithSettle(0), store.WithQuiet(0))
+	e.store = store.New(backend, store.WithAuthor("ann"), store.WithPoll(50*time.Millisecond), store.WithSettle(0), store.WithQuiet(0))
 	t.Cleanup(func() {
 		for _, c := range e.clients {
 			if err := c.Shutdown(context.Background()); err != nil {
@@ -116,8 +120,12 @@ func (e *testPanel) stop() {
 func (e *testPanel) start(service string, c sdk.Color, version string) error {
 	e.boots++
 	id := sdk.Identity{Service: service, Color: c, Version: version, Host: "host-" + fmt.Sprint(e.boots%3), PID: 100 + e.boots, Boot: fmt.Sprint("b", e.boots), Start: time.Now()}
-	client, err := sdk.NewClient(id, e.memory, sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""),
-		sdk.WithReporter(e.memory.Reporter()), sdk.WithJitter(func(time.Duration) time.Duration { return 0 }))
+	source, reporter, err := e.connect()
+	if err != nil {
+		return err
+	}
+	client, err := sdk.NewClient(id, source, sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""),
+		sdk.WithReporter(reporter), sdk.WithJitter(func(time.Duration) time.Duration { return 0 }))
 	if err == nil {
 		e.clients[service+"/"+c.String()] = client
 	}

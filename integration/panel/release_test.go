@@ -54,6 +54,8 @@ func TestRelease(t *testing.T) {
 	if got := p.buttons(); stops != 6 || len(got) > 0 {
 		t.Errorf("%d stops, and buttons %q at the end; want 6 and none", stops, got)
 	}
+	p.wait("the times of the steps", at("times")+`.innerText.includes("close blue")`)
+	p.everyWay("finished", "en")
 	for key, c := range e.clients {
 		if c.Identity().Version != "v2" {
 			t.Errorf("%s has the old code", key)

@@ -1,0 +1,83 @@
+package panel
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"log/slog"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+
+	"github.com/bluegreen-go/bluegreen/control/web"
+	realnacos "github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/panel/webregistry"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+)
+
+// newNacosPanel returns a panel on an empty group of the shared Nacos. The services report, and the
+// registry has the service ledger, which has no SDK.
+func newNacosPanel(t *testing.T, opts ...web.Option) *testPanel {
+	t.Helper()
+	t.Parallel()
+	cfg := nacos.Config{
+		Address: realnacos.Shared(t).Addr(), Namespace: "panel", Group: "PANEL_" + rand.Text(),
+		Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler),
+	}
+	backend, err := nacos.Open(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	closers := []func(context.Context) error{backend.Close}
+	t.Cleanup(func() {
+		for _, end := range closers {
+			if err := end(context.Background()); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+	records := &webregistry.Records{Nacos: cfg, Group: cfg.Group + "_REGISTRY"}
+	e := newEmptyPanel(t, backend, func() (sdk.Source, sdk.Reporter, error) {
+		n, err := nacos.Open(cfg)
+		if err != nil {
+			return nil, nil, err
+		}
+		closers = append(closers, n.Close)
+		return n, n.Reporter(), nil
+	}, append(opts, web.WithServices(records.Services), web.WithPoll(200*time.Millisecond))...)
+	registerLedger(t, records)
+	eventually.True(t, "all processes report", func() bool {
+		reports, err := e.store.Agents(t.Context())
+		return err == nil && len(reports) == len(e.clients)
+	})
+	return e
+}
+
+// registerLedger writes the records of a dubbo provider and of its consumer.
+func registerLedger(t *testing.T, records *webregistry.Records) {
+	t.Helper()
+	client, end, err := records.Open()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(end)
+	for _, name := range []string{"consumers:shop.Ledger::", "providers:shop.Ledger::"} {
+		eventually.NoError(t, "the registration", func() error {
+			_, err := client.RegisterInstance(name, records.Group, model.Instance{
+				Ip: "127.0.0.1", Port: 20000, Enable: true, Healthy: true, Ephemeral: true, Weight: 1, Metadata: map[string]string{"application": "ledger"},
+			})
+			return err
+		})
+	}
+	eventually.NoError(t, "the registry lists ledger", func() error {
+		got, err := records.Services(t.Context())
+		if err == nil && !slices.Equal(got, []string{"ledger"}) {
+			err = fmt.Errorf("got %q", got)
+		}
+		return err
+	})
+}
