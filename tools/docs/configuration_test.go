@@ -17,8 +17,8 @@ import (
 // configuration is the page that must contain all variables and options.
 const configuration = "docs/configuration.md"
 
-// optionRooms lists the packages with options and settings for the page.
-var optionRooms = []string{".", "sdk", "registry", "rpc", "tracing", "mq", "mq/rmq", "mq/rmq5", "sdk/line", "job"}
+// optionPackages lists the packages with options and settings for the page.
+var optionPackages = []string{".", "sdk", "registry", "rpc", "tracing", "mq", "mq/rmq", "mq/rmq5", "sdk/line", "job"}
 
 // ourVariable matches the variables of the product. Those of the tests begin with BLUEGREEN_. A
 // name that ends in _ is a common prefix of several variables.
@@ -28,18 +28,17 @@ var ourVariable = regexp.MustCompile(`\bBLUE_GREEN_[A-Z_]*[A-Z]\b`)
 // manifests of the product, in both directions.
 func TestConfigurationVariables(t *testing.T) {
 	onPage := set(ourVariable.FindAllString(page(t), -1))
-	inCode := map[string]bool{}
-	for _, dir := range []string{"cmd", "control", "deploy", "devstack", "examples", "internal", "registry", "rpc", "sdk", "tracing"} {
-		maps.Copy(inCode, variablesBelow(t, dir))
-	}
-	compare(t, "variable", onPage, inCode)
+	compare(t, "variable", onPage, productVariables(t))
 }
 
-// variablesBelow returns the variables in the files of a directory, without tests.
-func variablesBelow(t *testing.T, dir string) map[string]bool {
+// productVariables returns the variables in all code, scripts and manifests, without tests.
+func productVariables(t *testing.T) map[string]bool {
 	t.Helper()
 	found := map[string]bool{}
-	err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.IsDir() && slices.Contains([]string{".git", "integration", "benchmarks"}, d.Name()) {
+			return fs.SkipDir
+		}
 		if err != nil || d.IsDir() || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "testdata") {
 			return err
 		}
@@ -62,26 +61,26 @@ var option = regexp.MustCompile("`(With(?:out)?[A-Z]\\w*)`")
 // TestConfigurationOptions compares the options on the page with the exported ones.
 func TestConfigurationOptions(t *testing.T) {
 	onPage := map[string]bool{}
-	room := ""
+	pkg := ""
 	for line := range strings.Lines(section(t, "## Options")) {
 		cells := strings.Split(line, "|")
 		if len(cells) < 4 {
 			continue
 		}
 		if name := strings.Trim(cells[1], " `"); name != "" {
-			room = name
+			pkg = name
 		}
 		for _, m := range option.FindAllStringSubmatch(cells[2], -1) {
-			onPage[room+"."+m[1]] = true
+			onPage[pkg+"."+m[1]] = true
 		}
 	}
 	inCode := map[string]bool{}
-	for _, room := range optionRooms {
-		for name := range exported(t, room, "With") {
-			if room == "." {
+	for _, pkg := range optionPackages {
+		for name := range exported(t, pkg, "With") {
+			if pkg == "." {
 				name = "bluegreen." + name
 			} else {
-				name = room + "." + name
+				name = pkg + "." + name
 			}
 			inCode[name] = true
 		}
@@ -173,9 +172,9 @@ func section(t *testing.T, heading string) string {
 }
 
 // files parses the files of a package, without tests.
-func files(t *testing.T, room string) (out []*ast.File) {
+func files(t *testing.T, pkg string) (out []*ast.File) {
 	t.Helper()
-	paths, err := filepath.Glob(filepath.Join(root, room, "*.go"))
+	paths, err := filepath.Glob(filepath.Join(root, pkg, "*.go"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -193,10 +192,10 @@ func files(t *testing.T, room string) (out []*ast.File) {
 }
 
 // exported returns the functions of a package with a prefix.
-func exported(t *testing.T, room, prefix string) map[string]bool {
+func exported(t *testing.T, pkg, prefix string) map[string]bool {
 	t.Helper()
 	found := map[string]bool{}
-	for _, f := range files(t, room) {
+	for _, f := range files(t, pkg) {
 		for _, d := range f.Decls {
 			if fn, ok := d.(*ast.FuncDecl); ok && fn.Recv == nil && strings.HasPrefix(fn.Name.Name, prefix) {
 				found[fn.Name.Name] = true
@@ -207,10 +206,10 @@ func exported(t *testing.T, room, prefix string) map[string]bool {
 }
 
 // fieldsOf returns the fields of a struct.
-func fieldsOf(t *testing.T, room, name string) map[string]bool {
+func fieldsOf(t *testing.T, pkg, name string) map[string]bool {
 	t.Helper()
 	found := map[string]bool{}
-	for _, f := range files(t, room) {
+	for _, f := range files(t, pkg) {
 		ast.Inspect(f, func(n ast.Node) bool {
 			spec, ok := n.(*ast.TypeSpec)
 			if !ok || spec.Name.Name != name {
@@ -229,7 +228,7 @@ func fieldsOf(t *testing.T, room, name string) map[string]bool {
 		})
 	}
 	if len(found) == 0 {
-		t.Fatalf("%s has no structure %s", room, name)
+		t.Fatalf("%s has no structure %s", pkg, name)
 	}
 	return found
 }

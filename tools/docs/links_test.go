@@ -5,9 +5,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"unicode"
 )
 
 func TestLinks(t *testing.T) {
@@ -106,8 +108,21 @@ func TestSameShape(t *testing.T) {
 		t.Fatalf("code blocks: README.md %d, README.zh-CN.md %d", len(en.blocks), len(zh.blocks))
 	}
 	for i := range en.blocks {
-		if en.blocks[i].text != zh.blocks[i].text {
+		if withoutComments(en.blocks[i].text) != withoutComments(zh.blocks[i].text) {
 			t.Errorf("README.zh-CN.md:%d: code differs from README.md:%d", zh.blocks[i].line, en.blocks[i].line)
 		}
 	}
+	for _, text := range append(trailingComment.FindAllString(zh.text, -1), tableHeader.FindAllString(zh.text, -1)...) {
+		if !strings.ContainsFunc(text, func(r rune) bool { return unicode.Is(unicode.Han, r) }) {
+			t.Errorf("README.zh-CN.md: write %q in Chinese", text)
+		}
+	}
 }
+
+var (
+	trailingComment = regexp.MustCompile(` (//|#) .*`)
+	tableHeader     = regexp.MustCompile(`\|.*\n\|--`)
+)
+
+// withoutComments removes the text of the comments at the ends of lines, and keeps their marks.
+func withoutComments(code string) string { return trailingComment.ReplaceAllString(code, " $1") }

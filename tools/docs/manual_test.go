@@ -13,9 +13,9 @@ import (
 // manual lists the hand-written pages with their maximum number of words. A page that needs more
 // probably repeats itself or contains text that belongs to another page.
 var manual = map[string]int{
-	"README.md":               700,
-	"docs/getting-started.md": 1300,
-	"docs/concepts.md":        650,
+	"README.md":               600,
+	"docs/getting-started.md": 1200,
+	"docs/concepts.md":        600,
 	"docs/releases.md":        2000,
 	"docs/gates.md":           850,
 	"docs/gray.md":            1350,
@@ -25,13 +25,21 @@ var manual = map[string]int{
 	"docs/registry.md":        1200,
 	"docs/messages.md":        1500,
 	"docs/jobs.md":            950,
-	"docs/configuration.md":   1600,
+	"docs/configuration.md":   1500,
 	"docs/panel.md":           750,
 	"docs/production.md":      1300,
-	"docs/troubleshooting.md": 1400,
+	"docs/troubleshooting.md": 1200,
 	"docs/guarantees.md":      700,
 	"docs/performance.md":     700,
 	"docs/compatibility.md":   500,
+}
+
+// topics lists pages that also share a maximum number of words.
+var topics = map[string]int{
+	"gates gray lanes version-sets":   3400,
+	"dubbo-go registry messages jobs": 4900,
+	"production panel":                1300,
+	"guarantees performance":          1300,
 }
 
 // reference lists the pages that tests generate or compare with the code line by line.
@@ -90,6 +98,23 @@ func TestManual(t *testing.T) {
 		t.Errorf("the manual has %d words, want at most 20000", total)
 	}
 	t.Logf("%d words", total)
+}
+
+func TestTopicLengths(t *testing.T) {
+	count := map[string]int{}
+	for _, d := range documents(t) {
+		count[d.path] = words(d.text)
+	}
+	for names, most := range topics {
+		n := 0
+		for name := range strings.FieldsSeq(names) {
+			n += count["docs/"+name+".md"]
+		}
+		if n > most {
+			t.Errorf("the pages %s have %d words together, want at most %d", names, n, most)
+		}
+		t.Logf("%s: %d words", names, n)
+	}
 }
 
 // opening returns an error text if the beginning of a page lacks a required part.

@@ -21,6 +21,9 @@ func TestSnippets(t *testing.T) {
 		if otherModule(d.path) {
 			continue // its snippets would not compile here
 		}
+		if d.path == "README.zh-CN.md" {
+			continue // TestSameShape compares its code with that of README.md
+		}
 		for _, b := range d.blocks {
 			if b.lang != "go" {
 				continue

@@ -1,0 +1,95 @@
+package docs
+
+import (
+	"cmp"
+	"go/ast"
+	"go/types"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// defaults maps a row of the configuration page to the place of its default in the code: a package,
+// and a constant, variable or field in it.
+var defaults = map[string][2]string{
+	"`BLUE_GREEN_STOP_LIMIT`":       {".", "DefaultStopLimit"},
+	"`BLUE_GREEN_NACOS_ADDR`":       {"cmd/bluegreen", "defaultAddress"},
+	"`BLUE_GREEN_NACOS_GROUP`":      {"sdk", "Group"},
+	"`BLUE_GREEN_NACOS_TIMEOUT`":    {"sdk/nacos", "DefaultTimeout"},
+	"`BLUE_GREEN_ROCKETMQ_NAMESRV`": {"cmd/bluegreen", "nameServerPort"},
+	"`Timeout`":                     {"rpc", "timeout"},
+	"`WithStopLimit`":               {".", "DefaultStopLimit"},
+	"`WithStartTimeout`":            {"sdk", "startTimeout"},
+	"`WithPollInterval`":            {"sdk", "pollMin"},
+	"`WithFarewell`":                {"registry", "DefaultFarewell"},
+	"`WithFullWeight`":              {"registry", "FullWeight"},
+	"`WithReconcileInterval`":       {"registry", "reconcile"},
+	"`WithLeaveLimit`":              {"mq", "leaveLimit"},
+	"`WithWatchInterval`":           {"mq", "watch"},
+	"`WithStartingDeadline`":        {"job", "DefaultStartingDeadline"},
+}
+
+// TestConfigurationDefaults compares the defaults on the page with the code. Each default with a
+// number other than 0 must have an entry in [defaults].
+func TestConfigurationDefaults(t *testing.T) {
+	hasDefaults, checked := false, 0
+	for line := range strings.Lines(page(t)) {
+		cells := strings.Split(line, "|")
+		if len(cells) < 4 {
+			hasDefaults = false
+			continue
+		}
+		last := strings.TrimSpace(cells[len(cells)-2])
+		if hasDefaults = hasDefaults || last == "default" || last == "if unset"; !hasDefaults {
+			continue
+		}
+		name := cmp.Or(option.FindString(cells[2]), codeSpan.FindString(line))
+		place, ok := defaults[name]
+		if !ok {
+			if strings.ContainsAny(last, "123456789") {
+				t.Errorf("the default %q of %s is not checked: add it to defaults", last, name)
+			}
+			continue
+		}
+		checked++
+		values := constantsOf(t, place[0], place[1])
+		if !slices.ContainsFunc(values, func(v string) bool { return regexp.MustCompile(`\b` + v + `\b`).MatchString(last) }) {
+			t.Errorf("%s: the page says %q; %s in %s is %q", name, last, place[1], place[0], values)
+		}
+	}
+	if checked != len(defaults) {
+		t.Errorf("the page has %d of %d defaults", checked, len(defaults))
+	}
+}
+
+var (
+	constant = regexp.MustCompile(`^(\d|"[^"]|time\.(Second|Minute)$)`)
+	// asProse converts a constant to a pattern for its text on the page.
+	asProse = strings.NewReplacer(" * time.Second", " ?s", " * time.Minute", " min", "time.Second", "1 ?s", "time.Minute", "1 min", `"`, "")
+)
+
+// constantsOf returns patterns for the constants that a package assigns to a name.
+func constantsOf(t *testing.T, pkg, name string) (values []string) {
+	t.Helper()
+	add := func(to, from ast.Expr) {
+		if value := types.ExprString(from); types.ExprString(to) == name && constant.MatchString(value) {
+			values = append(values, asProse.Replace(value))
+		}
+	}
+	for _, f := range files(t, pkg) {
+		for n := range ast.Preorder(f) {
+			switch n := n.(type) {
+			case *ast.ValueSpec:
+				for i, v := range n.Values {
+					add(n.Names[i], v)
+				}
+			case *ast.KeyValueExpr:
+				add(n.Key, n.Value)
+			case *ast.AssignStmt:
+				add(n.Lhs[0], n.Rhs[0])
+			}
+		}
+	}
+	return values
+}
