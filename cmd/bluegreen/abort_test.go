@@ -12,7 +12,7 @@ import (
 
 // If the process that runs a release has ended, each command reports the problem. Commands that
 // need that process return an error. Only abort works without it.
-func TestNobodyRuns(t *testing.T) {
+func TestReleaseWithoutRunner(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")

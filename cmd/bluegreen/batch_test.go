@@ -46,7 +46,7 @@ func TestBatchNext(t *testing.T) {
 func TestBatchScript(t *testing.T) { apart(t, testBatchScript) }
 
 func testBatchScript(t *testing.T) {
-	f := newFleet(t)
+	f := newTestCluster(t)
 	for range 2 {
 		f.order(sdk.Blue)
 	}

@@ -81,7 +81,7 @@ func (a *app) dev(ctx context.Context, servers devServers) (err error) {
 			return err
 		}
 	} else {
-		a.tellDev(addrs, servers.messages)
+		a.printDev(addrs, servers.messages)
 	}
 	<-ctx.Done()
 	return nil
@@ -109,7 +109,7 @@ func (a *app) devPanel(ctx context.Context, f panelFlags, addrs map[string]strin
 	return func() error { return errors.Join(p.close(), c.close()) }, nil
 }
 
-func (a *app) tellDev(addrs map[string]string, messages string) {
+func (a *app) printDev(addrs map[string]string, messages string) {
 	a.printf("Nacos  http  %s\n       grpc  %s\n", addrs["http"], addrs["grpc"])
 	if addrs["rocketmq"] != "" {
 		a.printf("RocketMQ     %s\n", addrs["rocketmq"])

@@ -54,7 +54,7 @@ func (a *app) addCommands(root *cobra.Command) {
 		{"hand", "Release by hand:", []*cobra.Command{
 			a.activateCommand(), a.openCommand(), a.shareCommand(), a.closeCommand(), a.batchCommand(), a.waitCommand(), a.undoCommand(), a.finishCommand(),
 		}},
-		{"look", "Observe:", []*cobra.Command{
+		{"observe", "Observe:", []*cobra.Command{
 			a.getCommand(), a.explainCommand(), a.lintCommand(), a.historyCommand(), a.checkTracesCommand(), a.metricsCommand(), a.panelCommand(),
 		}},
 		{"rules", "Traffic rules:", []*cobra.Command{

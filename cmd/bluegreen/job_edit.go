@@ -148,21 +148,21 @@ func (a *app) runJob(ctx context.Context, d *jobDesk, e jobEdit) error {
 		return err
 	}
 	note := job.NoteOf(a.by, e.reason)
-	note.At, note.Lane = fireAfter(note.At, s), e.lane
+	note.At, note.Lane = triggerTimeAfter(note.At, s), e.lane
 	if err := a.editJob(ctx, d, e, func(admin *job.Admin) error { return admin.Run(ctx, e.job, note) }, func(_, is *job.Agreement) string {
 		return fmt.Sprintf("%d items are to run now", is.Definition.Items) + inLane(e.lane)
 	}); err != nil {
 		return err
 	}
-	nobody := s.Nobody
+	blockers := s.Nobody
 	if e.lane != "" {
 		if s, err = d.status(ctx, e.service, e.job); err != nil {
 			return err
 		}
-		nobody = s.nobodyIn(e.lane)
+		blockers = s.blockersIn(e.lane)
 	}
-	if len(nobody) > 0 {
-		fmt.Fprintln(a.streams.Err, "nothing starts yet:", strings.Join(nobody, "; "))
+	if len(blockers) > 0 {
+		fmt.Fprintln(a.streams.Err, "nothing starts yet:", strings.Join(blockers, "; "))
 	}
 	if !e.wait || a.dryRun {
 		return nil
@@ -177,8 +177,8 @@ func inLane(lane string) string {
 	return " in lane " + lane
 }
 
-// nobodyIn returns the reasons why the newest run in a lane does not start.
-func (s *JobStatus) nobodyIn(lane string) (why []string) {
+// blockersIn returns the reasons why the newest run in a lane does not start.
+func (s *JobStatus) blockersIn(lane string) (why []string) {
 	if s.Hold != nil {
 		why = []string{s.Nobody[0]}
 	}
@@ -191,10 +191,10 @@ func (s *JobStatus) nobodyIn(lane string) (why []string) {
 // maxSkew is the maximum expected difference between clocks.
 const maxSkew = time.Minute
 
-// fireAfter returns a trigger time that no shard has had. If the clock of this machine is behind
+// triggerTimeAfter returns a trigger time that no shard has had. If the clock of this machine is behind
 // the clocks of the processes, the present time may be before their last trigger time. Then nothing
 // would run.
-func fireAfter(now time.Time, s *JobStatus) time.Time {
+func triggerTimeAfter(now time.Time, s *JobStatus) time.Time {
 	now = now.UTC().Truncate(time.Millisecond)
 	last := (*view.Job)(s).LastFire()
 	for _, it := range s.Items {

@@ -143,11 +143,11 @@ func (a *app) drainElasticjob(ctx context.Context, f elasticjobFlags) (err error
 		}
 	}
 	log.Info("following the rules; interrupt to end", "service", f.service, "namespace", f.config.Namespace)
-	return a.tellVerdicts(ctx, d.Status)
+	return a.printVerdicts(ctx, d.Status)
 }
 
-// tellVerdicts prints the state of each job and colour when it changes.
-func (a *app) tellVerdicts(ctx context.Context, status func() elasticjob.Status) error {
+// printVerdicts prints the state of each job and colour when it changes.
+func (a *app) printVerdicts(ctx context.Context, status func() elasticjob.Status) error {
 	told := map[string]string{}
 	every := time.NewTicker(time.Second)
 	defer every.Stop()

@@ -75,7 +75,7 @@ func TestElasticjobVerdicts(t *testing.T) {
 		}
 		var out bytes.Buffer
 		a := &app{streams: Streams{Out: &out, Err: &out}}
-		if err := a.tellVerdicts(ctx, status); err != nil {
+		if err := a.printVerdicts(ctx, status); err != nil {
 			t.Fatal(err)
 		}
 		const want = "settle/blue active\nsettle: warning: failover is on\nsettle/blue draining: item 3 on 10.0.0.1@-@7 runs\n" +

@@ -12,7 +12,7 @@ import (
 )
 
 // tester starts a process of the service order in a lane.
-func (w *jobWorld) tester(boot, lane string) {
+func (w *jobCluster) tester(boot, lane string) {
 	w.t.Helper()
 	c, err := sdk.NewClient(sdk.Identity{Service: "order", Lane: lane, Host: "desk", Boot: boot}, w.memory,
 		sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""), sdk.WithReporter(w.memory.Reporter()))
@@ -23,7 +23,7 @@ func (w *jobWorld) tester(boot, lane string) {
 }
 
 func TestJobRunInLane(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobWorld) {
+	atJobs(t, func(t *testing.T, w *jobCluster) {
 		w.must("lane set f-1 order")
 		w.must("lane set f-2 payment")
 		<-time.After(time.Minute)

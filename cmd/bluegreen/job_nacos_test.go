@@ -61,7 +61,7 @@ func testJobsOverNacos(t *testing.T) {
 	says := c.says
 	says("job list", exitOK, "no process has a job\n")
 	says("lane set f-1 order", exitOK)
-	beside(t, "TestJobProcesses", srv.Addr())
+	startHelper(t, "TestJobProcesses", srv.Addr())
 	c.comes("job list order", "the processes agree", has(exitOK, "blue 1, green 1, f-1 1", "/blue ×2", "/green ×2"))
 	says("job list stock", exitOK, "no process of stock has a job\n")
 	says("job list --namespace nowhere", exitOK, "no process has a job\n")

@@ -16,24 +16,24 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// jobWorld is a desk with jobs that coordinate in memory.
-type jobWorld struct {
+// jobCluster is a desk with jobs that coordinate in memory.
+type jobCluster struct {
 	*desk
 	shared job.Memory
 	ids    []string
 }
 
-func atJobs(t *testing.T, f func(t *testing.T, w *jobWorld)) {
+func atJobs(t *testing.T, f func(t *testing.T, w *jobCluster)) {
 	t.Helper()
 	atDesk(t, func(t *testing.T, d *desk) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
-		f(t, &jobWorld{desk: d})
+		f(t, &jobCluster{desk: d})
 	})
 }
 
 // start makes the process with the boot ID run a job. Each shard takes the given time.
-func (w *jobWorld) start(boot, name string, schedule job.Schedule, items int, takes time.Duration, opts ...job.Option) {
+func (w *jobCluster) start(boot, name string, schedule job.Schedule, items int, takes time.Duration, opts ...job.Option) {
 	w.t.Helper()
 	run := func(ctx context.Context, _ job.Item) error {
 		select {
@@ -54,7 +54,7 @@ func (w *jobWorld) start(boot, name string, schedule job.Schedule, items int, ta
 }
 
 // do calls a command's function and returns its output.
-func (w *jobWorld) do(output string, f func(a *app, d *jobDesk) error) (string, error) {
+func (w *jobCluster) do(output string, f func(a *app, d *jobDesk) error) (string, error) {
 	w.t.Helper()
 	rules, err := store.New(w.memory).Rules(w.t.Context())
 	if err != nil {
@@ -69,7 +69,7 @@ func (w *jobWorld) do(output string, f func(a *app, d *jobDesk) error) (string, 
 	return out.String(), err
 }
 
-func (w *jobWorld) status(service, name string) *JobStatus {
+func (w *jobCluster) status(service, name string) *JobStatus {
 	w.t.Helper()
 	var s *JobStatus
 	if _, err := w.do(formText, func(_ *app, d *jobDesk) (err error) {
@@ -81,13 +81,13 @@ func (w *jobWorld) status(service, name string) *JobStatus {
 	return s
 }
 
-func (w *jobWorld) text(s *JobStatus) string {
+func (w *jobCluster) text(s *JobStatus) string {
 	var out bytes.Buffer
 	writeJob(&out, s)
 	return out.String()
 }
 
-func (w *jobWorld) list(service string) string {
+func (w *jobCluster) list(service string) string {
 	w.t.Helper()
 	out, err := w.do(formText, func(a *app, d *jobDesk) error { return a.listJobs(w.t.Context(), d, service) })
 	if err != nil {
@@ -97,7 +97,7 @@ func (w *jobWorld) list(service string) string {
 }
 
 // edit runs the command hold, release or run.
-func (w *jobWorld) edit(e jobEdit, f func(*app) func(context.Context, *jobDesk, jobEdit) error) (string, error) {
+func (w *jobCluster) edit(e jobEdit, f func(*app) func(context.Context, *jobDesk, jobEdit) error) (string, error) {
 	w.t.Helper()
 	e.service, e.job = "order", "settle"
 	return w.do(formText, func(a *app, d *jobDesk) error { return f(a)(w.t.Context(), d, e) })
@@ -108,7 +108,7 @@ func release(a *app) func(context.Context, *jobDesk, jobEdit) error { return a.r
 func ask(a *app) func(context.Context, *jobDesk, jobEdit) error     { return a.runJob }
 
 func TestJobGolden(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobWorld) {
+	atJobs(t, func(t *testing.T, w *jobCluster) {
 		minutely := job.Every(time.Minute)
 		w.start("boot0", "settle", minutely, 4, 10*time.Second)
 		w.start("boot1", "settle", minutely, 4, 10*time.Second)
@@ -135,8 +135,8 @@ func TestJobGolden(t *testing.T) {
 }
 
 // The processes run the shards at the next trigger time as status predicts.
-func TestJobForesight(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobWorld) {
+func TestJobPreview(t *testing.T) {
+	atJobs(t, func(t *testing.T, w *jobCluster) {
 		hourly := job.Every(time.Hour)
 		for _, boot := range []string{"boot0", "boot1"} {
 			w.start(boot, "settle", hourly, 6, 0)
@@ -164,8 +164,8 @@ func TestJobForesight(t *testing.T) {
 	})
 }
 
-func TestJobNobody(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobWorld) {
+func TestJobWithoutRunner(t *testing.T) {
+	atJobs(t, func(t *testing.T, w *jobCluster) {
 		w.must("activate checkout")
 		w.must("close checkout blue")
 		says := func(want ...string) {
@@ -215,7 +215,7 @@ func TestJobNobody(t *testing.T) {
 }
 
 func TestJobEdits(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobWorld) {
+	atJobs(t, func(t *testing.T, w *jobCluster) {
 		w.start("boot0", "settle", job.Every(time.Hour), 3, 5*time.Second)
 		w.start("boot1", "settle", job.Every(time.Hour), 3, 5*time.Second)
 		<-time.After(time.Minute)
@@ -252,7 +252,7 @@ func TestJobEdits(t *testing.T) {
 }
 
 func TestJobDryRun(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobWorld) {
+	atJobs(t, func(t *testing.T, w *jobCluster) {
 		w.start("boot0", "settle", job.Every(time.Minute), 2, 0)
 		<-time.After(90 * time.Second)
 		id := job.DataID("order", "settle")
@@ -279,12 +279,12 @@ func TestJobDryRun(t *testing.T) {
 // A manual run also starts if the clock of this machine is behind.
 func TestJobRunClock(t *testing.T) {
 	now := time.Date(2026, time.March, 1, 12, 0, 0, 0, time.UTC)
-	if got := fireAfter(now.Add(time.Microsecond), &JobStatus{Items: []view.JobItem{{Fire: now}}}); !got.After(now) {
+	if got := triggerTimeAfter(now.Add(time.Microsecond), &JobStatus{Items: []view.JobItem{{Fire: now}}}); !got.After(now) {
 		t.Errorf("right after a fire: got %s", got)
 	}
 	for last, want := range map[time.Duration]time.Duration{-time.Second: 0, 30 * time.Second: 30*time.Second + time.Millisecond, time.Hour: 0} {
 		s := &JobStatus{Items: []view.JobItem{{}, {Fire: now.Add(last)}}}
-		if got := fireAfter(now, s); !got.Equal(now.Add(want)) {
+		if got := triggerTimeAfter(now, s); !got.Equal(now.Add(want)) {
 			t.Errorf("last fire %s from now: got %s", last, got.Sub(now))
 		}
 	}
@@ -292,7 +292,7 @@ func TestJobRunClock(t *testing.T) {
 
 // A shard that skips a trigger because it is running does not count as run.
 func TestJobRunLeftOut(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobWorld) {
+	atJobs(t, func(t *testing.T, w *jobCluster) {
 		every := job.Every(time.Minute)
 		w.start("boot0", "settle", every, 1, 70*time.Second, job.WithoutMisfire())
 		<-time.After(time.Until(every.Next(time.Now())) + 30*time.Second)
@@ -304,7 +304,7 @@ func TestJobRunLeftOut(t *testing.T) {
 }
 
 func TestJobUnknown(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobWorld) {
+	atJobs(t, func(t *testing.T, w *jobCluster) {
 		find := func(service, name string) string {
 			_, err := w.do(formText, func(_ *app, d *jobDesk) error {
 				_, err := d.status(t.Context(), service, name)
@@ -346,7 +346,7 @@ func TestJobUsage(t *testing.T) {
 }
 
 func TestJobJSON(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobWorld) {
+	atJobs(t, func(t *testing.T, w *jobCluster) {
 		w.start("boot0", "settle", job.Every(time.Minute), 2, 0)
 		<-time.After(2 * time.Minute)
 		out, err := w.do(formJSON, func(a *app, d *jobDesk) error { return a.listJobs(t.Context(), d, "") })

@@ -21,9 +21,9 @@ type jobWait struct {
 	tokens []int64 // of the newest start of each shard for an earlier trigger time
 }
 
-// look returns the shards that have not run yet. left contains the shards that will not run,
+// pendingShards returns the shards that have not run yet. left contains the shards that will not run,
 // because their job skips triggers during a run.
-func (w *jobWait) look(s *JobStatus) (holds []store.Hold, left []string) {
+func (w *jobWait) pendingShards(s *JobStatus) (holds []store.Hold, left []string) {
 	if len(s.Items) != len(w.tokens) { // the first check, or a changed definition
 		w.tokens = make([]int64, len(s.Items))
 	}
@@ -73,7 +73,7 @@ func (a *app) waitForRun(ctx context.Context, d *jobDesk, e jobEdit, s *JobStatu
 	limit, cancel := context.WithTimeout(ctx, e.timeout)
 	defer cancel()
 	w := &jobWait{fire: fire, lane: e.lane}
-	holds, left := w.look(s)
+	holds, left := w.pendingShards(s)
 	var silent error // the reason if the status is outdated
 	for {
 		now, err := d.status(limit, e.service, e.job)
@@ -83,7 +83,7 @@ func (a *app) waitForRun(ctx context.Context, d *jobDesk, e jobEdit, s *JobStatu
 		switch {
 		case err == nil:
 			s, silent = now, nil
-			holds, left = w.look(s)
+			holds, left = w.pendingShards(s)
 		case limit.Err() == nil: // Nacos may become available again before the timeout
 			silent = err
 		}
@@ -102,11 +102,11 @@ func (a *app) waitForRun(ctx context.Context, d *jobDesk, e jobEdit, s *JobStatu
 		select {
 		case <-time.After(lookEvery + time.Duration(len(s.Items))*lookEach):
 		case <-limit.Done():
-			nobody := s.Nobody
+			blockers := s.Nobody
 			if e.lane != "" {
-				nobody = s.nobodyIn(e.lane)
+				blockers = s.blockersIn(e.lane)
 			}
-			return newRunHeld(e, time.Since(began), nobody, holds, cmp.Or(ctx.Err(), silent))
+			return newRunHeld(e, time.Since(began), blockers, holds, cmp.Or(ctx.Err(), silent))
 		}
 	}
 }
@@ -125,13 +125,13 @@ type runHeld struct {
 	wait *store.WaitError
 }
 
-func newRunHeld(e jobEdit, after time.Duration, nobody []string, holds []store.Hold, cause error) error {
+func newRunHeld(e jobEdit, after time.Duration, blockers []string, holds []store.Hold, cause error) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s %s: waited %s for the run", e.service, e.job, after.Round(time.Millisecond))
 	if cause != nil {
 		fmt.Fprintf(&text, " (%v)", cause)
 	}
-	for _, why := range nobody {
+	for _, why := range blockers {
 		text.WriteString("\n  nothing starts: " + why)
 	}
 	for i, h := range holds {

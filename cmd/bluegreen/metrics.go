@@ -40,8 +40,8 @@ too. One process must receive all spans of a trace.`,
 }
 
 func (a *app) serveMetrics(ctx context.Context, listen string, backend store.Backend) error {
-	traces := receiver.New(crossings.WithFound(a.sayCrossing()))
-	exporter, err := metrics.New(backend, metrics.WithCollectors(traces), metrics.WithStore(store.WithObserver(sayOnce(a.progress))))
+	traces := receiver.New(crossings.WithFound(a.crossingPrinter()))
+	exporter, err := metrics.New(backend, metrics.WithCollectors(traces), metrics.WithStore(store.WithObserver(reportOnce(a.progress))))
 	if err != nil {
 		return err
 	}
@@ -70,19 +70,19 @@ func (a *app) serveMetrics(ctx context.Context, listen string, backend store.Bac
 	return nil
 }
 
-// maxSaid is the maximum number of events that sayOnce remembers.
-const maxSaid = 1000
+// maxReported is the maximum number of events that reportOnce remembers.
+const maxReported = 1000
 
-// sayOnce passes each event on only once. Without permission to write in Nacos, each reading would
+// reportOnce passes each event on only once. Without permission to write in Nacos, each reading would
 // report the same revoked certificate.
-func sayOnce(say func(store.Event)) func(store.Event) {
+func reportOnce(say func(store.Event)) func(store.Event) {
 	said := map[string]bool{}
 	return func(e store.Event) {
 		text := fmt.Sprint(e)
 		if said[text] {
 			return
 		}
-		if len(said) >= maxSaid {
+		if len(said) >= maxReported {
 			clear(said)
 		}
 		said[text] = true
@@ -90,16 +90,16 @@ func sayOnce(say func(store.Event)) func(store.Event) {
 	}
 }
 
-// sayEvery is the minimum time between two printed cross-colour calls.
-const sayEvery = time.Second
+// printInterval is the minimum time between two printed cross-colour calls.
+const printInterval = time.Second
 
-// sayCrossing returns a function that prints cross-colour calls that are not allowed, with their
-// path. It prints at most one per sayEvery.
-func (a *app) sayCrossing() func(crossings.Crossing) {
+// crossingPrinter returns a function that prints cross-colour calls that are not allowed, with their
+// path. It prints at most one per printInterval.
+func (a *app) crossingPrinter() func(crossings.Crossing) {
 	var last atomic.Int64
 	return func(x crossings.Crossing) {
 		now := time.Now().UnixNano()
-		if x.Allowed || now-last.Load() < int64(sayEvery) {
+		if x.Allowed || now-last.Load() < int64(printInterval) {
 			return
 		}
 		last.Store(now)

@@ -51,7 +51,7 @@ func testLaneMessagesByCommand(t *testing.T) {
 	c.says("settings --jitter-max 10ms", exitOK)
 	c.says("mq lanes", exitOK, "no lane has a service that consumes messages")
 	c.says("lane set f-1 stock", exitOK, `"stock" is in no channel and has no process yet`)
-	beside(t, "TestLaneProcesses", srv.Addr()+" "+broker.NameServerAddr())
+	startHelper(t, "TestLaneProcesses", srv.Addr()+" "+broker.NameServerAddr())
 	c.comes("lint", "the consumers are there", func(_ int, said string) bool {
 		return strings.Contains(said, "its messages of stock@orders in lane f-1 do not go to the lane (bluegreen mq lanes)")
 	})

@@ -88,7 +88,7 @@ func testHandoverByCommand(t *testing.T) {
 	c.says("settings --jitter-max 10ms", exitOK)
 	c.says("mq status checkout", exitOK, "no process of the channel's services consumes messages")
 	c.says("mq status chekout", exitRefused, `there is no channel "chekout"`)
-	beside(t, "TestMQProcesses", srv.Addr()+" "+broker.NameServerAddr())
+	startHelper(t, "TestMQProcesses", srv.Addr()+" "+broker.NameServerAddr())
 	c.comes("mq status checkout", "the consumers are there", has(exitOK, "1 blue + 1 green"))
 	c.says("mq commit checkout", exitRefused, "stock@orders of service stock: prepare it first")
 	c.says("mq prepare checkout --dry-run", exitOK, "would write bluegreen.mq", "+ prepared:")

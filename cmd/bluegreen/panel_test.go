@@ -36,7 +36,7 @@ func TestPanelRefuses(t *testing.T) {
 		"panel --tokens " + empty:                                        "no token is in it",
 		"panel --tokens " + empty + "x":                                  "no such file",
 		"panel --oidc-issuer https://id.example":                         "needs --url",
-		"panel --oidc-issuer https://id.example --url https://r.example": "nobody has a role",
+		"panel --oidc-issuer https://id.example --url https://r.example": "no group has a role",
 		"panel --oidc-issuer https://id.example --url https://r.example --oidc-roles a=b": `"b" is no role`,
 		"token ann --role root": `"root" is no role`,
 		"token":                 "NAME is missing",

@@ -21,16 +21,16 @@ import (
 // fast contains flags for a release on loopback.
 const fast = " --settle 100ms --quiet 300ms --poll 100ms --timeout 30s"
 
-// fleet is a devstack with an active release. It has an order process of each colour and a gateway.
-type fleet struct {
+// testCluster is a devstack with an active release. It has an order process of each colour and a gateway.
+type testCluster struct {
 	t      *testing.T
 	srv    *devstack.Server
 	orders map[string]*sdk.Client // by boot id
 }
 
-func newFleet(t *testing.T) *fleet {
+func newTestCluster(t *testing.T) *testCluster {
 	t.Helper()
-	f := &fleet{t, devstack.RunT(t), map[string]*sdk.Client{}}
+	f := &testCluster{t, devstack.RunT(t), map[string]*sdk.Client{}}
 	f.must("settings --jitter-max 0s")
 	for _, c := range sdk.Colors {
 		f.order(c)
@@ -43,19 +43,19 @@ func newFleet(t *testing.T) *fleet {
 }
 
 // order starts another order process.
-func (f *fleet) order(c sdk.Color) {
+func (f *testCluster) order(c sdk.Color) {
 	f.t.Helper()
 	client := f.process("order", c)
 	f.orders[client.Identity().Boot] = client
 }
 
 // process starts a process that reports over Nacos.
-func (f *fleet) process(service string, c sdk.Color) *sdk.Client {
+func (f *testCluster) process(service string, c sdk.Color) *sdk.Client {
 	f.t.Helper()
 	return processWith(f.t, f.srv.Addr(), rulestest.SourceOf(f.srv), sdk.Identity{Service: service, Color: c})
 }
 
-func (f *fleet) run(line string) (code int, stdout, stderr string) {
+func (f *testCluster) run(line string) (code int, stdout, stderr string) {
 	var out, errs bytes.Buffer
 	began := time.Now()
 	code = Run(f.t.Context(), Streams{Out: &out, Err: &errs}, append(strings.Fields(line), "--nacos", f.srv.Addr()))
@@ -63,7 +63,7 @@ func (f *fleet) run(line string) (code int, stdout, stderr string) {
 	return code, out.String(), errs.String()
 }
 
-func (f *fleet) must(line string) string {
+func (f *testCluster) must(line string) string {
 	f.t.Helper()
 	code, out, errs := f.run(line)
 	if code != exitOK {
@@ -72,7 +72,7 @@ func (f *fleet) must(line string) string {
 	return out
 }
 
-func (f *fleet) fails(line string, want int, words ...string) {
+func (f *testCluster) fails(line string, want int, words ...string) {
 	f.t.Helper()
 	code, out, errs := f.run(line)
 	if code != want {
@@ -87,7 +87,7 @@ func (f *fleet) fails(line string, want int, words ...string) {
 
 // script runs a script of examples/pipeline in a folder, with this test binary as bluegreen. limit
 // is the timeout for draining.
-func (f *fleet) script(dir, limit, name string, args ...string) (code int, said string) {
+func (f *testCluster) script(dir, limit, name string, args ...string) (code int, said string) {
 	f.t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -109,7 +109,7 @@ func (f *fleet) script(dir, limit, name string, args ...string) (code int, said 
 }
 
 // step runs examples/pipeline/deploy.sh.
-func (f *fleet) step(limit string) (code int, said, evidence string, deployed bool) {
+func (f *testCluster) step(limit string) (code int, said, evidence string, deployed bool) {
 	f.t.Helper()
 	dir := f.t.TempDir()
 	mark, proof := filepath.Join(dir, "deployed"), filepath.Join(dir, "evidence.json")
@@ -123,7 +123,7 @@ func (f *fleet) step(limit string) (code int, said, evidence string, deployed bo
 func TestPipelineStep(t *testing.T) { apart(t, testPipelineStep) }
 
 func testPipelineStep(t *testing.T) {
-	f := newFleet(t)
+	f := newTestCluster(t)
 	code, said, evidence, deployed := f.step("500ms")
 	if code != exitDrained || deployed || !strings.Contains(evidence, "blue is full") || !strings.Contains(said, "nothing was deployed") {
 		t.Errorf("before the close: exit %d, deployed %v\n%s", code, deployed, said)
@@ -152,7 +152,7 @@ func testPipelineStep(t *testing.T) {
 func TestCutFromNacos(t *testing.T) { apart(t, testCutFromNacos) }
 
 func testCutFromNacos(t *testing.T) {
-	f := newFleet(t)
+	f := newTestCluster(t)
 	f.must("agent list checkout")
 	if f.srv.ExcludeClient(func(c devstack.Conn) bool { return c.Publishes(agentsOf("gateway")) }) == 0 {
 		t.Fatal("nobody was cut off")

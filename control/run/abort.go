@@ -28,14 +28,14 @@ func (r *Runner) Abort(ctx context.Context, channel, why string) (*Record, error
 // finishAbort executes an [Abort] that the record has taken. If the release has not changed the
 // channel yet, the abort ends the release.
 func (r *Runner) finishAbort(ctx context.Context, rec *Record) (*Record, error) {
-	r = r.patient()
+	r = r.withOutageRetries()
 	alive := r.beat(ctx, rec.Channel)
 	defer alive.end()
 	r.store = r.store.With(store.WithObserver(alive.event))
 	began := rec.State
 	for seen := rec.Revision; ; {
 		alive.read(rec)
-		seen = r.tell(rec, seen)
+		seen = r.reportChanges(rec, seen)
 		if rec.State.Status != began.Status || rec.State.Back != began.Back || rec.State.Over() {
 			return rec, nil
 		}

@@ -37,7 +37,7 @@ func (w *testCluster) ranUntil(text, step string, status Status) {
 // once, and the release is aborted when Abort returns.
 func TestAbortWithoutRunner(t *testing.T) {
 	for step, status := range map[string]Status{"share blue=1 green=3": Running, "share blue=1 green=99": Holding, "promote blue": Running} {
-		inWorld(t, func(t *testing.T, w *testCluster) {
+		inCluster(t, func(t *testing.T, w *testCluster) {
 			w.ranUntil(shopPlan, step, status)
 			ended := make(chan *Record, 1)
 			go func() {
@@ -62,7 +62,7 @@ func TestAbortWithoutRunner(t *testing.T) {
 
 // Abort also aborts a release that an operator has paused.
 func TestAbortWhilePaused(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		w.ranUntil(shopPlan, "share blue=1 green=99", Holding)
 		if _, err := w.runner().Say(t.Context(), "checkout", Pause, ""); err != nil {
 			t.Fatal(err)
@@ -76,7 +76,7 @@ func TestAbortWhilePaused(t *testing.T) {
 
 // If the release has not changed the channel yet, an abort ends the release.
 func TestAbortAtTheBeginning(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		if _, err := w.runner().Begin(t.Context(), shopPlan); err != nil {
 			t.Fatal(err)
 		}
@@ -105,7 +105,7 @@ func (s *slowToEnd) Deploy(ctx context.Context, _ Deployment) error {
 // An abort during a deployment takes effect at once and interrupts the deployment. It is complete
 // when the deployment has ended.
 func TestAbortDuringDeployment(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		d := &slowToEnd{make(chan struct{}), make(chan struct{}), 5 * time.Minute}
 		r := w.runner(WithDeployer(d))
 		if _, err := r.Begin(t.Context(), shopPlan); err != nil {
@@ -144,7 +144,7 @@ func (w *testCluster) beats(edit func(d *runners)) {
 // While the owner of a deployment lives, other processes wait for it and do not deploy. When it is
 // dead, another process starts the deployment again.
 func TestDeploymentHasOneOwner(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		w.ranUntil(shopPlan, "close blue", Running)
 		rec, err := w.runner().Get(t.Context(), "checkout")
 		if err != nil || rec.Step().Kind != plan.DeployTo {
@@ -182,7 +182,7 @@ func TestDeploymentHasOneOwner(t *testing.T) {
 func TestDeploymentOutlivesItsClaim(t *testing.T) {
 	for name, damaged := range map[string]string{"not a document": "runners: [", "empty document": "{}", "deleted": ""} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			inCluster(t, func(t *testing.T, w *testCluster) {
 				w.ranUntil(shopPlan, "close blue", Running)
 				d := &slowToEnd{make(chan struct{}), make(chan struct{}), time.Second}
 				ctx, cancel := context.WithCancel(t.Context())
@@ -213,7 +213,7 @@ func TestDeploymentOutlivesItsClaim(t *testing.T) {
 
 // If no process owns the lost claim of a deployment, the release continues.
 func TestLostClaimWithoutOwner(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		w.ranUntil(shopPlan, "close blue", Running)
 		if err := w.store().Edit(t.Context(), RunnersPrefix+"checkout", func(string) (string, error) { return "runners: [", nil }); err != nil {
 			t.Fatal(err)
@@ -231,7 +231,7 @@ func TestLostClaimWithoutOwner(t *testing.T) {
 
 // The deployer is not called for a release that has changed.
 func TestOutdatedDeployment(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		rec, err := w.runner().Begin(t.Context(), shopPlan)
 		if err != nil {
 			t.Fatal(err)
@@ -248,7 +248,7 @@ func TestOutdatedDeployment(t *testing.T) {
 
 // Attended and AwaitTaken return an error when no process runs the release.
 func TestAttended(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		r := w.runner()
 		is := func(when string, err error, want string) {
 			t.Helper()

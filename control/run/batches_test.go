@@ -46,7 +46,7 @@ func (b *batcher) Deploy(_ context.Context, d Deployment) error {
 // A release with batches restarts one process of each service first, and then larger batches. A
 // runner that takes over continues after the last batch.
 func TestBatches(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		b := &batcher{testCluster: w, boots: map[string]*sdk.Client{}}
 		defer func() {
 			for _, c := range b.boots {

@@ -34,7 +34,7 @@ func WithChecker(c Checker) Option { return optionFunc(func(r *Runner) { r.check
 
 // WithGateObserver sets a function that is called when the answer of a gate differs from its
 // previous answer in the same step. Calls are never concurrent.
-func WithGateObserver(f func(Said)) Option { return optionFunc(func(r *Runner) { r.told = f }) }
+func WithGateObserver(f func(Said)) Option { return optionFunc(func(r *Runner) { r.reported = f }) }
 
 // GateError reports a gate that has failed more often than the plan allows, or that had no data or
 // did not respond for too long.
@@ -156,7 +156,7 @@ func (r *Runner) ask(ctx context.Context, a *asked, s gate.Subject) error {
 		return context.Cause(ctx)
 	}
 	if answer.Verdict != a.said.Verdict || answer.Text != a.said.Text {
-		r.told(Said{a.gate.Name, s.Step, answer})
+		r.reported(Said{a.gate.Name, s.Step, answer})
 	}
 	a.said = answer
 	a.next = time.Now().Add(orDefault(a.gate.Every, plan.DefaultGateEvery))

@@ -54,7 +54,7 @@ func released(t *testing.T, w *testCluster, a *answers) (rec *Record, seen []Cha
 }
 
 func TestGatesPass(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		a := &answers{of: map[string][]gate.Verdict{"errors": {gate.Fails, gate.NoData, gate.Passes, gate.Fails}, "ready": {gate.NoData, gate.NoData}}}
 		rec, _ := released(t, w, a)
 		if rec.State.Status != Completed {
@@ -77,7 +77,7 @@ func TestGatesPass(t *testing.T) {
 
 // A gate that fails too often moves all traffic back to green, where it stays.
 func TestGateFails(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		a := &answers{of: map[string][]gate.Verdict{"errors": {gate.Passes, gate.Passes, gate.Fails, gate.Passes, gate.Fails, gate.Fails}}}
 		rec, seen := released(t, w, a)
 		if rec.State.Status != Aborting && rec.State.Status != Aborted {
@@ -93,7 +93,7 @@ func TestGateFails(t *testing.T) {
 
 // A gate that fails before a step prevents the step.
 func TestGateFailsBefore(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		_, seen := released(t, w, &answers{of: map[string][]gate.Verdict{"ready": {gate.Fails}}})
 		if got := w.published(); strings.Contains(got, "1:99") {
 			t.Errorf("published\n%s", got)

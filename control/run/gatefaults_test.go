@@ -65,7 +65,7 @@ func TestGateWithoutAnswer(t *testing.T) {
 		"no data is not no answer":         {"patience: 2m, noAnswer: pass", many(gate.NoData, 100), Aborted},
 		"by default for a minute":          {"bear: 0", many(gate.NoAnswer, 6), Completed},
 	} {
-		inWorld(t, func(t *testing.T, w *testCluster) {
+		inCluster(t, func(t *testing.T, w *testCluster) {
 			a := &answers{of: map[string][]gate.Verdict{"errors": tt.answers}}
 			rec, seen := until(t, w, shopPlan+"gates: [{name: errors, command: none, "+tt.policy+"}]\n", tt.want, WithChecker(a))
 			if rec.State.Status != tt.want {
@@ -91,7 +91,7 @@ func (slow) Check(ctx context.Context, g *plan.Gate, _ gate.Subject) gate.Answer
 
 // A gate that hangs delays a release no longer than its limits, and does not delay an abort.
 func TestSlowGate(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		said := make(chan error, 1)
 		r := w.runner(WithChecker(slow{}), WithObserver(func(c Change) {
 			if c.Status == Holding {
@@ -153,7 +153,7 @@ func (w *testCluster) everySecond(who string, done <-chan struct{}, f func(*sdk.
 // A headroom gate stops a step before it begins, until an operator overrides the gate. The traffic
 // does not move.
 func TestHeadroomRefuses(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		done := make(chan struct{})
 		defer close(done)
 		go w.traffic("order/green", 100, done)
@@ -236,7 +236,7 @@ func TestSplitIsMeasured(t *testing.T) {
 		}, Aborted},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			inCluster(t, func(t *testing.T, w *testCluster) {
 				done := make(chan struct{})
 				defer close(done)
 				go w.draws("order/green", 100, tt.share, done)
@@ -257,7 +257,7 @@ func TestSplitIsMeasured(t *testing.T) {
 
 // Error logs of processes with the new code abort a release.
 func TestErrorLogsStop(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		done := make(chan struct{})
 		defer close(done)
 		go w.everySecond("payment/blue", done, func(client *sdk.Client) {
@@ -277,14 +277,14 @@ func TestErrorLogsStop(t *testing.T) {
 // New processes get traffic only after they are warm. If they do not become warm, the step fails
 // before any traffic moves, and an operator decides.
 func TestWarmUp(t *testing.T) {
-	for patience, want := range map[string]Status{"5m": Completed, "20s": Failed} {
-		inWorld(t, func(t *testing.T, w *testCluster) {
-			rec, _ := until(t, w, shopPlan+"gates: [{name: warm, warmUp: {uptime: 2m}, patience: "+patience+"}]\n", want)
+	for outageLimit, want := range map[string]Status{"5m": Completed, "20s": Failed} {
+		inCluster(t, func(t *testing.T, w *testCluster) {
+			rec, _ := until(t, w, shopPlan+"gates: [{name: warm, warmUp: {uptime: 2m}, patience: "+outageLimit+"}]\n", want)
 			if rec.State.Status != want {
-				t.Errorf("%s: ended as %+v", patience, rec.State)
+				t.Errorf("%s: ended as %+v", outageLimit, rec.State)
 			}
 			if want == Failed && (rec.Step().String() != "open blue" || !strings.HasSuffix(w.published(), "out:full")) {
-				t.Errorf("%s: at %s, published\n%s", patience, rec.Step(), w.published())
+				t.Errorf("%s: at %s, published\n%s", outageLimit, rec.Step(), w.published())
 			}
 		})
 	}
@@ -293,7 +293,7 @@ func TestWarmUp(t *testing.T) {
 // If a gate fails while both colours run the old code, the release does not move all traffic to one
 // of them.
 func TestGateFailsWhileDraining(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		a := &answers{of: map[string][]gate.Verdict{"errors": {gate.Fails}}}
 		rec, _ := until(t, w, shopPlan+"gates: [{name: errors, command: none, in: [draining]}]\n", Failed, WithChecker(a))
 		if rec.State.Status != Failed || !strings.HasSuffix(w.published(), "active 1:3 full:full") {
@@ -305,7 +305,7 @@ func TestGateFailsWhileDraining(t *testing.T) {
 // If the new code has no headroom for the next step, the step does not begin. The new code keeps
 // its present traffic, because it is healthy.
 func TestHeadroomRefusesNewCode(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		done := make(chan struct{})
 		defer close(done)
 		go w.traffic("order/green", 100, done)

@@ -18,21 +18,21 @@ import (
 // not be sent. The default is [slog.Default].
 func WithLogger(l *slog.Logger) Option { return optionFunc(func(r *Runner) { r.log = l }) }
 
-// newsLimit is how long a runner that exits continues to send messages.
-const newsLimit = 10 * time.Second
+// notifyLimit is how long a runner that exits continues to send messages.
+const notifyLimit = 10 * time.Second
 
-// news sends the events of one release to the receivers in its plan. It is not safe for concurrent
+// notifier sends the events of one release to the receivers in its plan. It is not safe for concurrent
 // use.
-type news struct {
+type notifier struct {
 	log    *slog.Logger
 	sender *notify.Sender
 	seen   int64
 }
 
-// tell sends the changes in the record's log that were not sent yet. A runner that takes over a
+// notifyChanges sends the changes in the record's log that were not sent yet. A runner that takes over a
 // release starts with the last change, because the previous runner may have died before it sent the
 // message. If that message was sent, the second one has the same ID.
-func (n *news) tell(rec *Record) {
+func (n *notifier) notifyChanges(rec *Record) {
 	if len(rec.plan.Notify) == 0 || len(rec.Log) == 0 {
 		return
 	}
@@ -61,11 +61,11 @@ func (n *news) tell(rec *Record) {
 	}
 }
 
-func (n *news) close() {
+func (n *notifier) close() {
 	if n.sender == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), newsLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), notifyLimit)
 	defer cancel()
 	n.sender.Close(ctx)
 }

@@ -86,14 +86,14 @@ func TestNews(t *testing.T) {
 		rec.Log = append(rec.Log, Change{Revision: int64(len(rec.Log) + 1), By: "ann", Input: in, Status: status, Step: step, Why: "because"})
 	}
 	add(begin, Running, "activate")
-	first := news{log: slog.New(slog.DiscardHandler)}
-	first.tell(rec)
+	first := notifier{log: slog.New(slog.DiscardHandler)}
+	first.notifyChanges(rec)
 	add(Done, Running, "activate")
-	first.tell(rec)
-	first.tell(rec)
+	first.notifyChanges(rec)
+	first.notifyChanges(rec)
 	first.close()
-	second := news{log: slog.New(slog.DiscardHandler)}
-	second.tell(rec)
+	second := notifier{log: slog.New(slog.DiscardHandler)}
+	second.notifyChanges(rec)
 	second.close()
 	var ids []string
 	for _, m := range got {
@@ -109,11 +109,11 @@ func TestNews(t *testing.T) {
 }
 
 // A receiver that cannot be notified does not stop a release.
-func TestNewsToNobody(t *testing.T) {
+func TestNotifyWithoutReceiver(t *testing.T) {
 	rec := begun(t, "notify: [{url: 'http://127.0.0.1:1', events: [finished]}, {url: 'http://127.0.0.1:1', secretFromEnv: BLUEGREEN_TEST_UNSET}]\n")
 	var log strings.Builder
-	n := news{log: slog.New(slog.NewTextHandler(&log, nil))}
-	n.tell(rec)
+	n := notifier{log: slog.New(slog.NewTextHandler(&log, nil))}
+	n.notifyChanges(rec)
 	n.close()
 	if !strings.Contains(log.String(), "BLUEGREEN_TEST_UNSET is not set") {
 		t.Errorf("got log %s", log.String())

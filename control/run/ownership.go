@@ -25,7 +25,7 @@ type deployment struct {
 // deployment again.
 func (r *Runner) deployOnce(ctx context.Context, rec *Record, deploy func(context.Context) error) error {
 	mine := deployment{Owner: r.id, By: r.by, Fence: rec.Revision}
-	for dead := (&obituary{}); ; {
+	for dead := (&deathDetector{}); ; {
 		seen, err := r.loadDeployment(ctx, rec.Channel)
 		if err != nil {
 			return err
@@ -62,7 +62,7 @@ func (r *Runner) deployOnce(ctx context.Context, rec *Record, deploy func(contex
 	// deployer must read the release after the claim is written.
 	err := deploy(ctx)
 	interrupted := ctx.Err() != nil || errors.Is(err, errMoved) // only then may another process start it again
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), outageLimit)
 	defer cancel()
 	return errors.Join(err, r.editRunners(ctx, rec.Channel, func(d *runners) {
 		r.claim.hold(nil)
@@ -173,7 +173,7 @@ func (r *Runner) upToDate(ctx context.Context, rec *Record) error {
 // awaitDeploymentEnded blocks while another process still ends the deployment that an abort has
 // interrupted.
 func (r *Runner) awaitDeploymentEnded(ctx context.Context, channel string) error {
-	dead, told := &obituary{}, false
+	dead, reported := &deathDetector{}, false
 	for {
 		d, err := r.loadDeployment(ctx, channel)
 		if err != nil {
@@ -181,8 +181,8 @@ func (r *Runner) awaitDeploymentEnded(ctx context.Context, channel string) error
 		}
 		if c := d.Deployment; c == nil || c.Ended || c.Owner == r.id || dead.has(d) {
 			return nil
-		} else if !told {
-			told = true
+		} else if !reported {
+			reported = true
 			r.log.Info("release: waiting for the end of the deployment", "channel", channel, "by", c.By)
 		}
 		if err := r.pause(ctx, r.poll); err != nil {
@@ -191,9 +191,9 @@ func (r *Runner) awaitDeploymentEnded(ctx context.Context, channel string) error
 	}
 }
 
-// obituary detects that the owner of a deployment is dead. Clocks of processes may differ, so it
+// deathDetector detects that the owner of a deployment is dead. Clocks of processes may differ, so it
 // measures with the clock of this process how long the heartbeat has not changed.
-type obituary struct {
+type deathDetector struct {
 	last    Heartbeat
 	since   time.Time
 	checked time.Time
@@ -201,9 +201,9 @@ type obituary struct {
 
 // oldHeartbeat is the age at which a heartbeat alone proves that its process is dead. It is longer
 // than the time for which a runner waits for an unavailable backend.
-const oldHeartbeat = patience + 5*time.Minute
+const oldHeartbeat = outageLimit + 5*time.Minute
 
-func (o *obituary) has(d *runners) bool {
+func (o *deathDetector) has(d *runners) bool {
 	if d.Deployment == nil {
 		return false
 	}

@@ -22,7 +22,7 @@ func TestStepOutlivesItsWindow(t *testing.T) {
 		"in its gates":        {settle / 2, nil, plan.Close},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			inCluster(t, func(t *testing.T, w *testCluster) {
 				ctx, kill := context.WithCancel(t.Context())
 				defer kill()
 				r := w.runner(WithObserver(func(c Change) {

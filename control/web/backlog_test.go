@@ -104,7 +104,7 @@ func TestSlowBroker(t *testing.T) {
 	b := e.browser()
 	b.get("/channels/checkout")
 	<-asked
-	e.look()
+	e.awaitPoll()
 	answer <- errors.New("broker-a is down")
 	eventually.True(t, "the page of messages to show the result", func() bool {
 		page := b.get("/messages")

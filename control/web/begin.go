@@ -98,17 +98,17 @@ func (p *Panel) preview(r *http.Request, b *beginPage, last *run.Record) {
 		return
 	}
 	b.Release, b.First, b.Barred = next.Release, next.First, !p.mayBegin(userOf(r), b.Text, next, last)
-	estate, reports, err := view.Estate(r.Context(), p.store, b.Channel)
+	data, reports, err := view.PreviewData(r.Context(), p.store, b.Channel)
 	if err == nil {
-		b.Forecast, err = foresight.Look(next, estate)
+		b.Forecast, err = foresight.Look(next, data)
 	}
 	if err != nil {
 		b.Wrong = err.Error()
 		return
 	}
-	b.Forecast.Risks = append(unreported(estate), b.Forecast.Risks...)
+	b.Forecast.Risks = append(unreported(data), b.Forecast.Risks...)
 	if p.cfg.risks != nil {
-		b.Forecast.Risks = append(b.Forecast.Risks, p.cfg.risks(reports, estate.Channel.Services)...)
+		b.Forecast.Risks = append(b.Forecast.Risks, p.cfg.risks(reports, data.Channel.Services)...)
 	}
 	for _, doubt := range fields.Doubts(b.Text) {
 		b.Forecast.Risks = append(b.Forecast.Risks, foresight.Risk{Text: doubt.Error()})

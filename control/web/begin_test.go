@@ -94,7 +94,7 @@ func TestPanelRunsReleaseLater(t *testing.T) {
 		t.Fatalf("%d\n%s", status, body)
 	}
 	e.panel.runs.leave("checkout")
-	e.look()
+	e.awaitPoll()
 	eventually.True(t, "the panel to run the release", func() bool {
 		alive, err := run.NewRunner(e.store).HasRunner(t.Context(), e.record())
 		return alive && err == nil
@@ -107,7 +107,7 @@ func (e *testPanel) say(b *browser, in run.Input) {
 	e.t.Helper()
 	rec := e.record()
 	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "confirm": {"checkout"}}
-	e.look()
+	e.awaitPoll()
 	if page := b.get("/channels/checkout"); !strings.Contains(page, `id="say-`+string(in)+`"`) {
 		e.t.Fatalf("there is no button %s\n%s", in, page)
 	}
@@ -157,8 +157,8 @@ func TestReleaseByClicks(t *testing.T) {
 func TestPanelLeavesReleases(t *testing.T) {
 	e := newTestPanel(t, WithRuns(run.WithPoll(time.Millisecond)))
 	e.begin(nil) // no heartbeat: a process of an earlier version may run it
-	e.look()
-	e.look()
+	e.awaitPoll()
+	e.awaitPoll()
 	if alive, err := run.NewRunner(e.store).HasRunner(t.Context(), e.record()); alive || err != nil {
 		t.Errorf("the panel has taken it over, %v", err)
 	}

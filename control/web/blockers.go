@@ -30,9 +30,9 @@ const (
 )
 
 const (
-	// settling is the time after a publish in which processes that do not follow yet do not count
+	// blockerDelay is the time after a publish in which processes that do not follow yet do not count
 	// as blockers.
-	settling = 10 * time.Second
+	blockerDelay = 10 * time.Second
 	// maxDetails is the largest number of processes that a blocker names.
 	maxDetails = 4
 )
@@ -51,8 +51,8 @@ func blockers(c *channel, now time.Time) (all []blocker) {
 			since = rec.Since
 		}
 	}
-	if c.board != nil && runs && now.Sub(since) > settling {
-		all = append(all, holdBlockers(c.doc.Name, c.board.Holds)...)
+	if c.board != nil && runs && now.Sub(since) > blockerDelay {
+		all = append(all, processBlockers(c.doc.Name, c.board.Holds)...)
 	}
 	return all
 }
@@ -92,8 +92,8 @@ func releaseBlockers(c *channel, rec *run.Record, now time.Time) (all []blocker)
 	return all
 }
 
-// holdBlockers groups the processes that block a step by the reason.
-func holdBlockers(channel string, holds []store.Hold) (all []blocker) {
+// processBlockers groups the processes that block a step by the reason.
+func processBlockers(channel string, holds []store.Hold) (all []blocker) {
 	for _, h := range holds {
 		i := slices.IndexFunc(all, func(b blocker) bool { return b.Kind == string(h.Kind) })
 		if i < 0 {

@@ -83,12 +83,12 @@ func TestBlockers(t *testing.T) {
 }
 
 // Many processes with the same problem become one blocker, with the command for the first process.
-func TestHoldBlockers(t *testing.T) {
+func TestProcessBlockers(t *testing.T) {
 	holds := make([]store.Hold, 9)
 	for i := range holds {
 		holds[i] = store.Hold{Kind: store.Missing, Service: "order", Boot: "b7"}
 	}
-	all := holdBlockers("checkout", holds)
+	all := processBlockers("checkout", holds)
 	if len(all) != 1 || all[0].Count != 9 || len(all[0].Processes) != maxDetails || all[0].More != 9-maxDetails || !strings.Contains(all[0].Command, "agent dead checkout b7") {
 		t.Errorf("got %+v", all)
 	}

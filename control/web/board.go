@@ -181,8 +181,8 @@ func (v *views) groups(ch *sdk.Channel, all []store.Process) (rows []boardRow) {
 	return rows
 }
 
-// maxHolds is the largest number of blockers in the list.
-const maxHolds = 8
+// maxBlockers is the largest number of blockers in the list.
+const maxBlockers = 8
 
 // convergence counts the processes that follow the rules.
 type convergence struct {
@@ -208,8 +208,8 @@ func newConvergence(c *channel) (out convergence) {
 	if out.All > 0 {
 		out.Percent = 100 * out.Converged / out.All
 	}
-	if out.More = len(out.Holds) - maxHolds; out.More > 0 {
-		out.Holds = out.Holds[:maxHolds]
+	if out.More = len(out.Holds) - maxBlockers; out.More > 0 {
+		out.Holds = out.Holds[:maxBlockers]
 	}
 	return out
 }

@@ -144,7 +144,7 @@ func TestCurvePassesOverShortGaps(t *testing.T) {
 // worse. The page of a service has its own charts.
 func TestComparisonOnThePage(t *testing.T) {
 	e := newTestPanel(t)
-	e.look() // the poller then pauses until the processes have reported
+	e.awaitPoll() // the poller then pauses until the processes have reported
 	e.begin(func(s *run.State) { s.At = 1 })
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)

@@ -70,7 +70,7 @@ var moveLinks = regexp.MustCompile(`<a id="move-([^"]+)" class="([^"]*)" href="(
 // press presses a button on the channel's page, confirms, and waits until the operation has ended.
 func (e *testPanel) press(b *browser, id string) {
 	e.t.Helper()
-	e.look()
+	e.awaitPoll()
 	for _, m := range moveLinks.FindAllStringSubmatch(b.get("/channels/checkout"), -1) {
 		if m[1] != id {
 			continue
@@ -154,7 +154,7 @@ func TestMovesAreRefused(t *testing.T) {
 	}
 	e.begin(nil)
 	post("abort", http.StatusConflict, "a release runs by its plan")
-	e.look()
+	e.awaitPoll()
 	if page := b.get("/channels/checkout"); moveLinks.MatchString(page) {
 		t.Error("a release with a plan is offered moves by hand")
 	}
@@ -180,10 +180,10 @@ func TestAbortEndsWait(t *testing.T) {
 	if status, body := b.post("/channels/checkout/move/close", form); status != http.StatusSeeOther {
 		t.Fatalf("close: %d\n%s", status, body)
 	}
-	if page := b.get("/channels/checkout"); !strings.Contains(page, "Drain blue, by local: under way") || !strings.Contains(page, "h:0") {
+	if page := b.get("/channels/checkout"); !strings.Contains(page, "Drain blue, by local: in progress") || !strings.Contains(page, "h:0") {
 		t.Errorf("the page does not say who blocks\n%s", page)
 	}
-	if status, body := b.post("/channels/checkout/move/close", form); status != http.StatusConflict || !strings.Contains(body, "under way") {
+	if status, body := b.post("/channels/checkout/move/close", form); status != http.StatusConflict || !strings.Contains(body, "in progress") {
 		t.Errorf("a second one: %d\n%s", status, body)
 	}
 	stop := url.Values{"at": {fmt.Sprint(e.panel.ops.of("checkout").Number)}}
@@ -248,7 +248,7 @@ func TestLift(t *testing.T) {
 	if _, err := e.store.Zero(t.Context(), "checkout", sdk.Blue, "orders fail"); err != nil {
 		t.Fatal(err)
 	}
-	e.look()
+	e.awaitPoll()
 	b := e.browser()
 	if page := b.get("/channels/checkout"); !strings.Contains(page, "blocker-zero") || !strings.Contains(page, "orders fail") || strings.Contains(page, "move-abort") {
 		t.Errorf("want the reason and nothing but a lift\n%s", page)

@@ -122,9 +122,9 @@ func (p *Panel) showMove(w http.ResponseWriter, r *http.Request, q handPage) {
 	p.show(w, r, status, "page-move", q, page{Title: v.say("confirm.title", v.move(q.Move), q.Channel), Here: pageChannels, Channel: q.Channel})
 }
 
-// movePatience is how long a move retries while Nacos does not respond. It is the same as for the
+// moveRetryLimit is how long a move retries while Nacos does not respond. It is the same as for the
 // commands.
-const movePatience = 30 * time.Second
+const moveRetryLimit = 30 * time.Second
 
 // moveByHand runs a step of a release without a plan. The operation waits for processes in the
 // background; the channel's page shows its progress.
@@ -152,7 +152,7 @@ func (p *Panel) moveByHand(w http.ResponseWriter, r *http.Request) {
 	}
 	u := userOf(r)
 	force := u.role >= Admin && r.PostFormValue("force") != ""
-	s := p.as(u, store.WithNote(why), store.WithDecidedOn(decided), store.WithPatience(movePatience),
+	s := p.as(u, store.WithNote(why), store.WithDecidedOn(decided), store.WithPatience(moveRetryLimit),
 		store.WithForce(force), store.WithMixedVersions(r.PostFormValue("mixed") != ""))
 	err = p.begin(r.Context(), &operation{Channel: doc.Name, By: u.name, Move: &m}, s, func(ctx context.Context, s *store.Store) error {
 		return m.do(ctx, s, doc.Name, release)

@@ -68,7 +68,7 @@ func BenchmarkFirstPage(b *testing.B) {
 // In a large channel, the page has a bounded size. An update contains only the changes, even if a
 // viewer has not read for a long time. The charts of the comparison change with time, which is
 // therefore simulated.
-func TestLargeEstate(t *testing.T) {
+func TestLargeChannel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, memory, k := large(t)
 		ctx := t.Context()
@@ -92,7 +92,7 @@ func TestLargeEstate(t *testing.T) {
 			r.Seq += int64(i) + 1
 			r.Identity.Version = fmt.Sprint("v", i)
 			memory.PutAgent(r)
-			p.look(p.poller.round(ctx))
+			p.handleSnapshot(p.poller.round(ctx))
 		}
 		update := viewer.event("e")
 		t.Logf("page %d bytes, update %d bytes", page, len(update))
@@ -106,7 +106,7 @@ func TestLargeEstate(t *testing.T) {
 func TestMemoryStaysFlat(t *testing.T) {
 	const slack = 1 << 20 // the runtime's own memory varies; all updates together have 2 MB
 	synctest.Test(t, func(t *testing.T) {
-		e := newBareEstate(t)
+		e := newUnservedPanel(t)
 		defer e.panel.Close()
 		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 			t.Fatal(err)
@@ -121,7 +121,7 @@ func TestMemoryStaysFlat(t *testing.T) {
 				e.name = strings.Repeat("x", 500+n%5) // all rows change
 				e.report()
 				e.panel.sessions.begin(user{"ann", Viewer}, time.Now())
-				<-time.After(restful + time.Second) // long enough for one round of the poller
+				<-time.After(idleInterval + time.Second) // long enough for one round of the poller
 				read += len(reads.event("e"))
 			}
 			runtime.GC()

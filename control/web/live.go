@@ -133,24 +133,24 @@ func (l *live) update(render func(*topic) []fragment) {
 
 // take replaces the parts and sends the changes to the viewers.
 func (t *topic) take(parts []fragment, version int64) {
-	news := difference(t.parts, parts)
+	updated := difference(t.parts, parts)
 	t.parts = parts
-	for _, f := range news {
+	for _, f := range updated {
 		t.changed[f.id] = version
 		for _, row := range f.rows {
 			t.changed[row.id] = version
 		}
 	}
-	if len(news) == 0 {
+	if len(updated) == 0 {
 		return
 	}
 	for v := range t.viewers {
-		v.give(news, version)
+		v.give(updated, version)
 	}
 }
 
 // difference returns the parts that have changed between before and after.
-func difference(before, after []fragment) (news []fragment) {
+func difference(before, after []fragment) (updated []fragment) {
 	was := map[string]*fragment{}
 	for i := range before {
 		was[before[i].id] = &before[i]
@@ -159,26 +159,26 @@ func difference(before, after []fragment) (news []fragment) {
 		old := was[f.id]
 		switch {
 		case old == nil, old.frame != f.frame, !slices.EqualFunc(old.rows, f.rows, func(a, b fragment) bool { return a.id == b.id }):
-			news = append(news, f)
+			updated = append(updated, f)
 		case len(f.rows) == 0:
 			if old.html != f.html {
-				news = append(news, f)
+				updated = append(updated, f)
 			}
 		default:
 			for i, row := range f.rows {
 				if row.html != old.rows[i].html {
-					news = append(news, row)
+					updated = append(updated, row)
 				}
 			}
 		}
 	}
-	return news
+	return updated
 }
 
-func (v *viewer) give(news []fragment, version int64) {
+func (v *viewer) give(updated []fragment, version int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for _, f := range news {
+	for _, f := range updated {
 		for _, row := range f.rows { // the part contains them
 			delete(v.pending, row.id)
 		}

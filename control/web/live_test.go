@@ -110,7 +110,7 @@ func TestDeltas(t *testing.T) {
 	seen := s.last
 	s.close()
 	e.change("v8")
-	e.look()
+	e.awaitPoll()
 	if got := b.follow(page, seen).next(); !strings.Contains(got["process-order-blue-0"], "v8") || got["steps"] != "" {
 		t.Errorf("after a lost connection: got %v, want what came meanwhile", got)
 	}

@@ -90,7 +90,7 @@ func TestOldLoadsDoNotCount(t *testing.T) {
 func TestSourceOnThePage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		answer := make(chan struct{})
-		e := newBareEstate(t, WithLoads(func(ctx context.Context) (map[string]sdk.PerColor[ServiceLoad], error) {
+		e := newUnservedPanel(t, WithLoads(func(ctx context.Context) (map[string]sdk.PerColor[ServiceLoad], error) {
 			select {
 			case <-answer:
 				return map[string]sdk.PerColor[ServiceLoad]{"order": sdk.Both(ServiceLoad{Requests: 1234})}, errors.New("no histogram")
@@ -103,7 +103,7 @@ func TestSourceOnThePage(t *testing.T) {
 		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 			t.Fatal(err)
 		}
-		const round = restful + time.Second // the poller has then read again
+		const round = idleInterval + time.Second // the poller has then read again
 		shows := func(service string, texts ...string) {
 			t.Helper()
 			page := ""

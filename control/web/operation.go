@@ -49,7 +49,7 @@ const (
 
 var (
 	// errBusy is returned while another operation runs in the channel.
-	errBusy = errors.New("an operation is under way in the channel")
+	errBusy = errors.New("an operation is in progress in the channel")
 	// errAborted ends an operation that an abort replaces.
 	errAborted = errors.New("an abort has ended the operation")
 	// errStopped ends a wait that an operator stops.
@@ -125,8 +125,8 @@ func (o *operations) stop(channel string, number int64, by string) error {
 	return nil
 }
 
-// tellEvery is the time between two progress events of a waiting operation.
-const tellEvery = 2 * time.Second
+// progressInterval is the time between two progress events of a waiting operation.
+const progressInterval = 2 * time.Second
 
 // begin runs an operation in the background. It returns when the operation has published, waits
 // for processes or has ended, and at the latest when ctx ends. The user thus sees at once if the
@@ -148,7 +148,7 @@ func (p *Panel) begin(ctx context.Context, op *operation, s *store.Store, do fun
 	p.work.Go(func() {
 		defer cancel(nil)
 		now := *op
-		err := do(work, s.With(store.WithProgress(tellEvery), store.WithObserver(func(e store.Event) {
+		err := do(work, s.With(store.WithProgress(progressInterval), store.WithObserver(func(e store.Event) {
 			now.Text = e.String()
 			p.ops.set(now)
 			switch e.(type) {

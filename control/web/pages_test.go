@@ -87,7 +87,7 @@ func TestPagesKeepTheirPolicy(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.panel.ops.start(&operation{Channel: "manual", By: hostile, Status: opRunning, Text: hostile}) // has the button that stops it
-	e.look()
+	e.awaitPoll()
 	for _, lang := range languages {
 		b := e.browser().with("Accept-Language", lang)
 		for _, path := range allPages {

@@ -53,13 +53,13 @@ func New(s *store.Store, opts ...Option) (*Panel, error) {
 	if p.handler, err = p.routes(); err != nil {
 		return nil, fmt.Errorf("panel: %w", err)
 	}
-	p.work.Go(func() { p.poller.run(p.ctx, p.look) })
+	p.work.Go(func() { p.poller.run(p.ctx, p.handleSnapshot) })
 	return p, nil
 }
 
-// look processes a new snapshot: it removes expired sessions, applies firing alerts, takes over
+// handleSnapshot processes a new snapshot: it removes expired sessions, applies firing alerts, takes over
 // releases and updates the viewers.
-func (p *Panel) look(s *snapshot) {
+func (p *Panel) handleSnapshot(s *snapshot) {
 	p.sessions.expire(time.Now())
 	p.recallAlerts(s)
 	p.takeOver(s)

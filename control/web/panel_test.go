@@ -36,7 +36,7 @@ func TestButtonsAreLegal(t *testing.T) {
 				want = append(want, string(in))
 				seen[string(in)] = true
 			}
-			e.look()
+			e.awaitPoll()
 			for _, m := range buttons.FindAllStringSubmatch(b.get("/channels/checkout"), -1) {
 				got = append(got, m[1])
 			}

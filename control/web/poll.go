@@ -53,10 +53,10 @@ func (s *snapshot) channel(name string) *channel {
 }
 
 const (
-	// restful is the time between two rounds while no page is open.
-	restful = 15 * time.Second
-	// busiest is the shortest pause after a round, as a multiple of the round's duration.
-	busiest = 9
+	// idleInterval is the time between two rounds while no page is open.
+	idleInterval = 15 * time.Second
+	// pauseFactor is the shortest pause after a round, as a multiple of the round's duration.
+	pauseFactor = 9
 	// interest is how long a page counts as open after its last request.
 	interest = 20 * time.Second
 	// askEvery is the shortest time between two calls of a function from the options.
@@ -82,16 +82,16 @@ type poller struct {
 	loads    *reader[map[string]sdk.PerColor[ServiceLoad]]
 	work     sync.WaitGroup // calls of the readers
 
-	mu     sync.Mutex
-	last   *snapshot
-	news   chan struct{}        // closed with the next snapshot
-	wanted map[string]time.Time // end of the interest in a subject
+	mu      sync.Mutex
+	last    *snapshot
+	updated chan struct{}        // closed with the next snapshot
+	wanted  map[string]time.Time // end of the interest in a subject
 }
 
 func newPoller(s *store.Store, cfg config) *poller {
 	p := &poller{
 		store: s, cfg: cfg, kick: make(chan struct{}, 1), watchers: map[string]*view.Watcher{}, measures: map[string]*measure{},
-		last: &snapshot{}, news: make(chan struct{}), wanted: map[string]time.Time{},
+		last: &snapshot{}, updated: make(chan struct{}), wanted: map[string]time.Time{},
 	}
 	p.messages, p.jobs, p.traffic = newReader(cfg.messages, p.wake), newReader(cfg.jobs, p.wake), newReader(cfg.traffic, p.wake)
 	p.loads = newReader(cfg.loads, p.wake)
@@ -106,8 +106,8 @@ func (p *poller) wake() {
 	}
 }
 
-// run reads until ctx ends, and passes each snapshot to look.
-func (p *poller) run(ctx context.Context, look func(*snapshot)) {
+// run reads until ctx ends, and passes each snapshot to handle.
+func (p *poller) run(ctx context.Context, handle func(*snapshot)) {
 	defer p.work.Wait()
 	for {
 		s := p.round(ctx)
@@ -116,11 +116,11 @@ func (p *poller) run(ctx context.Context, look func(*snapshot)) {
 		}
 		p.mu.Lock()
 		p.last = s
-		close(p.news)
-		p.news = make(chan struct{})
+		close(p.updated)
+		p.updated = make(chan struct{})
 		p.mu.Unlock()
-		look(s)
-		pause := max(p.pace(), busiest*time.Since(s.began))
+		handle(s)
+		pause := max(p.pace(), pauseFactor*time.Since(s.began))
 		t := time.NewTimer(pause)
 		select {
 		case <-ctx.Done():
@@ -139,7 +139,7 @@ func (p *poller) pace() time.Duration {
 	if len(p.wanted) > 0 {
 		return p.cfg.poll
 	}
-	return restful
+	return idleInterval
 }
 
 // want makes the poller read a subject for the next interest period.
@@ -160,7 +160,7 @@ func (p *poller) isWanted(subject string) bool {
 func (p *poller) get(ctx context.Context, enough func(*snapshot) bool) *snapshot {
 	for asked := time.Now(); ; {
 		p.mu.Lock()
-		s, news := p.last, p.news
+		s, updated := p.last, p.updated
 		p.mu.Unlock()
 		if enough(s) {
 			return s
@@ -171,7 +171,7 @@ func (p *poller) get(ctx context.Context, enough func(*snapshot) bool) *snapshot
 		select {
 		case <-ctx.Done():
 			return s
-		case <-news:
+		case <-updated:
 		}
 	}
 }

@@ -62,7 +62,7 @@ func (r *reader[T]) refresh(ctx context.Context) {
 	}
 	r.mu.Lock()
 	isFirst := !r.last.known
-	r.busy, r.last, r.next = false, now, now.at.Add(max(askEvery, (busiest+1)*time.Since(now.at)))
+	r.busy, r.last, r.next = false, now, now.at.Add(max(askEvery, (pauseFactor+1)*time.Since(now.at)))
 	r.mu.Unlock()
 	if isFirst {
 		r.done()

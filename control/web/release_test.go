@@ -20,7 +20,7 @@ import (
 // wantAbort checks that all pages of the channel have the abort button in its own place.
 func (e *testPanel) wantAbort(id string) {
 	e.t.Helper()
-	e.look()
+	e.awaitPoll()
 	for _, path := range []string{"", "/services/order", "/history"} {
 		wantContains(e.t, e.browser().get("/channels/checkout"+path), `</nav>`+"\n"+`<div id="abort" class="right"><a id="`+id+`"`)
 	}
@@ -35,7 +35,7 @@ func TestAbortSparesOldCode(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.press(b, "close-green")
-	e.look()
+	e.awaitPoll()
 	wantContains(t, b.get("/channels/checkout"), "<button disabled>Abort", "first open green")
 	e.press(b, "open-green")
 	e.wantAbort("move-abort-blue")
@@ -62,7 +62,7 @@ func TestWaitsAndTimes(t *testing.T) {
 	b := e.browser()
 	wantContains(t, b.get("/channels/checkout/begin"), "nothing is in flight for", "an operator has deployed blue")
 	rec := e.begin(nil)
-	e.look()
+	e.awaitPoll()
 	wantContains(t, b.get("/channels/checkout"), "Waits for: all processes follow")
 	c, v := *e.panel.poller.latest().channel("checkout"), e.panel.views["en"]
 	c.board = &view.Board{Status: &store.Status{}, WaitsFor: "blue stays quiet", WaitLeft: 7 * time.Second}
@@ -70,7 +70,7 @@ func TestWaitsAndTimes(t *testing.T) {
 	began := rec.Log[0].At
 	rec.Log = append(rec.Log, run.Change{At: began.Add(3 * time.Second), Step: "activate", Status: run.Waiting}, run.Change{At: began.Add(time.Minute), Step: "finish", Status: run.Completed})
 	e.move(rec, func(s *run.State) { s.Status = run.Completed })
-	e.look()
+	e.awaitPoll()
 	wantContains(t, b.get("/channels/checkout"), "Where the time went", ">3s<", ">57s<", ">1m0s<")
 }
 
@@ -101,7 +101,7 @@ func TestServicesFromRegistry(t *testing.T) {
 func TestNoMovesFromOutdatedRules(t *testing.T) {
 	e := newTestPanel(t)
 	e.press(e.browser(), "activate")
-	e.look()
+	e.awaitPoll()
 	before := e.panel.poller.latest()
 	e.press(e.browser(), "close-blue")
 	for _, f := range e.panel.fragments(key{page: pageRelease, channel: "checkout", lang: "en", role: Admin}, before) {

@@ -58,8 +58,8 @@ func (p *Panel) routes() (http.Handler, error) {
 	return p.guarded(mux)
 }
 
-// patience bounds the time to answer a request, also while Nacos is unavailable.
-const patience = 15 * time.Second
+// requestTimeout bounds the time to answer a request, also while Nacos is unavailable.
+const requestTimeout = 15 * time.Second
 
 // allow admits users with at least the role least. It redirects users that are not signed in to
 // the sign-in page.
@@ -70,7 +70,7 @@ func (p *Panel) allow(least Role, h http.HandlerFunc) http.Handler {
 		case u.role >= least && r.URL.Path == "/live":
 			h(w, r)
 		case u.role >= least:
-			ctx, cancel := context.WithTimeout(r.Context(), patience)
+			ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 			defer cancel()
 			h(w, r.WithContext(ctx))
 		case u.role > Nobody:

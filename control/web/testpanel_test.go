@@ -39,14 +39,14 @@ type testPanel struct {
 	name   string          // suffix of the version and the host that the processes report
 }
 
-// obedient is a backend whose processes follow each publish at once.
-type obedient struct {
+// convergingBackend is a backend whose processes follow each publish at once.
+type convergingBackend struct {
 	*store.Memory
 	e *testPanel
 }
 
 // Publish implements [store.Backend].
-func (o obedient) Publish(ctx context.Context, dataID, content, old string) error {
+func (o convergingBackend) Publish(ctx context.Context, dataID, content, old string) error {
 	err := o.Memory.Publish(ctx, dataID, content, old)
 	if err == nil && (dataID == sdk.ChannelDataID("checkout") || dataID == sdk.IndexDataID) {
 		o.e.report()
@@ -58,7 +58,7 @@ func (o obedient) Publish(ctx context.Context, dataID, content, old string) erro
 // each, and serves the panel.
 func newTestPanel(t *testing.T, opts ...Option) *testPanel {
 	t.Helper()
-	e := newBareEstate(t, opts...)
+	e := newUnservedPanel(t, opts...)
 	e.server = httptest.NewServer(e.panel)
 	t.Cleanup(func() {
 		e.panel.Close()
@@ -67,10 +67,10 @@ func newTestPanel(t *testing.T, opts ...Option) *testPanel {
 	return e
 }
 
-func newBareEstate(t *testing.T, opts ...Option) *testPanel {
+func newUnservedPanel(t *testing.T, opts ...Option) *testPanel {
 	t.Helper()
 	e := &testPanel{t: t, memory: store.NewMemory()}
-	e.store = store.New(obedient{e.memory, e}, store.WithAuthor("ann"), store.WithPoll(time.Millisecond), store.WithSettle(0), store.WithQuiet(0))
+	e.store = store.New(convergingBackend{e.memory, e}, store.WithAuthor("ann"), store.WithPoll(time.Millisecond), store.WithSettle(0), store.WithQuiet(0))
 	if _, err := e.store.Create(t.Context(), "checkout", []string{"order", "payment"}); err != nil {
 		t.Fatal(err)
 	}
@@ -157,8 +157,8 @@ func (e *testPanel) move(rec *run.Record, change func(*run.State)) *run.Record {
 	return rec
 }
 
-// look waits until the panel has read all earlier changes.
-func (e *testPanel) look() { e.panel.poller.get(e.t.Context(), since(time.Now())) }
+// awaitPoll waits until the panel has read all earlier changes.
+func (e *testPanel) awaitPoll() { e.panel.poller.get(e.t.Context(), since(time.Now())) }
 
 // browser is an HTTP client that keeps cookies and does not follow redirects.
 type browser struct {

@@ -85,9 +85,9 @@ type page struct {
 	base string
 	ctx  context.Context
 
-	mu     sync.Mutex
-	errors []string
-	bears  []string
+	mu      sync.Mutex
+	errors  []string
+	allowed []string
 }
 
 // open opens a window with a path of the panel.
@@ -104,10 +104,10 @@ func (e *testPanel) open(path string) *page {
 	ctx, cancel := chromedp.NewContext(chromium.ctx, chromedp.WithTargetID(id))
 	p := &page{t: e.t, base: e.address, ctx: ctx}
 	e.t.Cleanup(func() {
-		p.judge()
+		p.checkErrors()
 		cancel()
 	})
-	chromedp.ListenTarget(ctx, p.hear)
+	chromedp.ListenTarget(ctx, p.recordError)
 	if err := chromedp.Run(ctx); err != nil { // the window exists as long as the context of its first run
 		e.t.Fatalf("a new window: %v", err)
 	}
@@ -142,8 +142,8 @@ func (p *page) size(width int64) {
 	p.run(emulation.SetDeviceMetricsOverride(width, 900, 1, false))
 }
 
-// hear stores the errors that the page logs.
-func (p *page) hear(ev any) {
+// recordError stores the errors that the page logs.
+func (p *page) recordError(ev any) {
 	text := ""
 	switch ev := ev.(type) {
 	case *runtime.EventExceptionThrown:
@@ -165,19 +165,19 @@ func (p *page) hear(ev any) {
 	p.errors = append(p.errors, text)
 }
 
-// bear allows the page to log errors that contain the text.
-func (p *page) bear(text string) {
+// allowError allows the page to log errors that contain the text.
+func (p *page) allowError(text string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.bears = append(p.bears, text)
+	p.allowed = append(p.allowed, text)
 }
 
-// judge fails the test for all errors that were not allowed.
-func (p *page) judge() {
+// checkErrors fails the test for all errors that were not allowed.
+func (p *page) checkErrors() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, text := range p.errors {
-		if !slices.ContainsFunc(p.bears, func(b string) bool { return strings.Contains(text, b) }) {
+		if !slices.ContainsFunc(p.allowed, func(b string) bool { return strings.Contains(text, b) }) {
 			p.t.Errorf("the browser has logged an error: %s", text)
 		}
 	}

@@ -71,7 +71,7 @@ func TestPages(t *testing.T) {
 	}
 	e.sendTraffic()
 	e.others()
-	looks := []struct{ name, path string }{
+	pages := []struct{ name, path string }{
 		{"channels", "/"}, {"history", "/channels/checkout/history"},
 		{"abort", "/channels/checkout/say/abort"}, {"messages", "/messages"}, {"jobs", "/jobs"}, {"explain", "/explain?channel=checkout&to=payment"},
 		{"undo", fmt.Sprintf("/channels/checkout/undo/%d", e.undoable())},
@@ -81,12 +81,12 @@ func TestPages(t *testing.T) {
 	}
 	for _, lang := range []string{"en", "zh"} {
 		p.visit("/preferences?lang=" + lang)
-		for _, l := range looks {
+		for _, l := range pages {
 			p.visit(l.path)
 			if l.name == "release" || l.name == "service" {
 				p.wait("the comparison finds the slow colour", at("compare-said")+`?.classList.contains("worse") && `+at("chart-p99"))
 			}
-			p.everyWay(l.name, lang)
+			p.checkLayouts(l.name, lang)
 		}
 	}
 }
@@ -134,9 +134,9 @@ func (e *testPanel) others() {
 	}
 }
 
-// everyWay checks a page at the widths of a desktop and of a phone, with the light and the dark
+// checkLayouts checks a page at the widths of a desktop and of a phone, with the light and the dark
 // theme.
-func (p *page) everyWay(name, lang string) {
+func (p *page) checkLayouts(name, lang string) {
 	p.t.Helper()
 	for _, width := range []int64{narrow, wide} {
 		p.size(width)
@@ -147,10 +147,10 @@ func (p *page) everyWay(name, lang string) {
 		p.checkAbortPlace(name)
 		for _, theme := range []string{"light", "dark"} {
 			p.theme(theme)
-			look := fmt.Sprintf("%s-%s-%d-%s", name, lang, width, theme)
-			p.picture(look + ".png")
+			variant := fmt.Sprintf("%s-%s-%d-%s", name, lang, width, theme)
+			p.picture(variant + ".png")
 			if lang == "en" && (width == wide || theme == "light") { // the colours do not depend on the width
-				p.accessible(look)
+				p.accessible(variant)
 			}
 		}
 	}
@@ -175,7 +175,7 @@ func (p *page) checkAbortPlace(name string) {
 func TestViolationsAreSeen(t *testing.T) {
 	const refusal = "Content Security Policy"
 	p := newTestPanel(t).open("/")
-	p.bear(refusal)
+	p.allowError(refusal)
 	p.eval(`document.body.append(Object.assign(document.createElement("script"), {textContent: "window.ran = true"}))`, nil)
 	p.until("the browser refuses a script in the page", func() bool {
 		p.mu.Lock()

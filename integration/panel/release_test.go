@@ -55,7 +55,7 @@ func TestRelease(t *testing.T) {
 		t.Errorf("%d stops, and buttons %q at the end; want 6 and none", stops, got)
 	}
 	p.wait("the times of the steps", at("times")+`.innerText.includes("close blue")`)
-	p.everyWay("finished", "en")
+	p.checkLayouts("finished", "en")
 	for key, c := range e.clients {
 		if c.Identity().Version != "v2" {
 			t.Errorf("%s has the old code", key)
@@ -80,7 +80,7 @@ func TestAbort(t *testing.T) {
 	p.click("say-give-up")
 	p.fill("confirm", "chekcout")
 	p.fill("why", "no fix")
-	p.bear("status of 422")
+	p.allowError("status of 422")
 	p.click("go")
 	p.wait("the page says that it was another word", `document.getElementById("wrong")`)
 	if rec := e.record(); rec.State.Status != run.Aborted {

@@ -17,17 +17,17 @@ func Doubts(text string) (found []*Problem) {
 	if problem != nil {
 		return nil // the reader of the document reports it
 	}
-	var look func(n *yaml.Node)
-	look = func(n *yaml.Node) {
+	var visit func(n *yaml.Node)
+	visit = func(n *yaml.Node) {
 		for _, item := range n.Content {
 			if n.Kind == yaml.SequenceNode && item.Kind == yaml.ScalarNode && item.Style == 0 && strings.ContainsAny(item.Value, "，、") && len(found) < maxDoubts {
 				parts := strings.FieldsFunc(item.Value, func(r rune) bool { return r == '，' || r == '、' })
 				found = append(found, &Problem{Line: item.Line, Err: fmt.Errorf(
 					"%q is one value: the comma is full-width; for %d values write %s, else put it in quotes", item.Value, len(parts), strings.Join(parts, ", "))})
 			}
-			look(item)
+			visit(item)
 		}
 	}
-	look(root)
+	visit(root)
 	return found
 }

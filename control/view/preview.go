@@ -9,9 +9,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Estate returns the data that a preview of the channel's next release needs, and the reports of
+// PreviewData returns the data that a preview of the channel's next release needs, and the reports of
 // all processes.
-func Estate(ctx context.Context, s *store.Store, channel string) (foresight.Estate, []sdk.Report, error) {
+func PreviewData(ctx context.Context, s *store.Store, channel string) (foresight.Estate, []sdk.Report, error) {
 	e := foresight.Estate{Now: time.Now()}
 	ix, err := s.Index(ctx)
 	if err != nil {

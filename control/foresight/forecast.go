@@ -123,8 +123,8 @@ func blank(p *plan.Plan, services []string) *sdk.Channel {
 	}
 }
 
-// settle returns the time between the two rounds of reports in which nothing may be in flight.
-func settle(p *plan.Plan) time.Duration {
+// zeroRoundGap returns the time between the two rounds of reports in which nothing may be in flight.
+func zeroRoundGap(p *plan.Plan) time.Duration {
 	return cmp.Or(p.Waits.ClientTimeout, store.DefaultClientTimeout) + time.Second
 }
 
@@ -133,7 +133,7 @@ func WaitsFor(p *plan.Plan, s plan.Step) string {
 	const follow = "all processes follow"
 	switch s.Kind {
 	case plan.Close:
-		parts := []string{follow, fmt.Sprintf("nothing is in flight for %s", settle(p))}
+		parts := []string{follow, fmt.Sprintf("nothing is in flight for %s", zeroRoundGap(p))}
 		if p.Waits.Linger > 0 {
 			parts = append(parts, fmt.Sprintf("messages arrive for %s", p.Waits.Linger))
 		}
@@ -164,7 +164,7 @@ func WaitsFor(p *plan.Plan, s plan.Step) string {
 func atLeast(p *plan.Plan, s plan.Step) time.Duration {
 	switch s.Kind {
 	case plan.Close:
-		return p.Waits.Linger + settle(p) + p.Waits.Quiet + s.Hold
+		return p.Waits.Linger + zeroRoundGap(p) + p.Waits.Quiet + s.Hold
 	case plan.DeployTo:
 		return p.Deploy.Warm + s.Hold
 	}

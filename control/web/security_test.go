@@ -52,7 +52,7 @@ func TestTooManyRequestsAtOnce(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				e := newBareEstate(t, with)
+				e := newUnservedPanel(t, with)
 				defer e.panel.Close()
 				for i := range 25 {
 					want := tt.passed

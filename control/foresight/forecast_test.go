@@ -80,7 +80,7 @@ finish full/full`
 	}
 }
 
-func TestLook(t *testing.T) {
+func TestForecast(t *testing.T) {
 	e := Estate{
 		Channel: channel(""), Jitter: 5 * time.Second,
 		Processes: map[string]sdk.PerColor[int]{"order": {Blue: 3, Green: 3}, "payment": {Blue: 3, Green: 2}},

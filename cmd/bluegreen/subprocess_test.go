@@ -62,17 +62,17 @@ func has(want int, words ...string) func(int, string) bool {
 	}
 }
 
-// besideEnv is the environment variable that contains the test which a test binary must run as a
+// helperEnv is the environment variable that contains the test which a test binary must run as a
 // helper process, and its arguments.
-const besideEnv = "BLUE_GREEN_TEST_BESIDE"
+const helperEnv = "BLUE_GREEN_TEST_HELPER"
 
-// beside runs a test of this binary in a helper process until the present test ends. Client
+// startHelper runs a test of this binary in a helper process until the present test ends. Client
 // libraries share state within a process, so the services must run in another process than the
 // command, as in production.
-func beside(t *testing.T, test, with string) {
+func startHelper(t *testing.T, test, with string) {
 	t.Helper()
 	cmd := exec.Command(os.Args[0], "-test.run=^"+test+"$")
-	cmd.Env = append(os.Environ(), besideEnv+"="+test+" "+with)
+	cmd.Env = append(os.Environ(), helperEnv+"="+test+" "+with)
 	until, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -88,7 +88,7 @@ func beside(t *testing.T, test, with string) {
 
 // role returns the arguments of a test that runs in a helper process, and "" otherwise.
 func role(t *testing.T) string {
-	test, with, _ := strings.Cut(os.Getenv(besideEnv), " ")
+	test, with, _ := strings.Cut(os.Getenv(helperEnv), " ")
 	if test != t.Name() {
 		return ""
 	}

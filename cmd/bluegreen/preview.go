@@ -15,11 +15,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/panel/webmq"
 )
 
-// lookLimit is the timeout for reading from Nacos in commands that also work without it.
-const lookLimit = 5 * time.Second
+// previewTimeout is the timeout for reading from Nacos in commands that also work without it.
+const previewTimeout = 5 * time.Second
 
-// foreseen is the result of plan in JSON and YAML.
-type foreseen struct {
+// previewResult is the result of plan in JSON and YAML.
+type previewResult struct {
 	Plan     *plan.Plan          `json:"plan"`
 	Steps    []plan.Step         `json:"steps"`
 	Forecast *foresight.Forecast `json:"forecast"`
@@ -43,9 +43,9 @@ decide, and the risks. It reads the channel and its processes; without Nacos, or
 			if err != nil {
 				return err
 			}
-			var all []foreseen
+			var all []previewResult
 			for _, s := range stages {
-				f, err := a.at(s.nacos).foresee(cmd.Context(), s.Plan, offline)
+				f, err := a.at(s.nacos).preview(cmd.Context(), s.Plan, offline)
 				if err != nil {
 					return err
 				}
@@ -68,34 +68,34 @@ decide, and the risks. It reads the channel and its processes; without Nacos, or
 	return cmd
 }
 
-// foresee returns the forecast for a release.
-func (a *app) foresee(ctx context.Context, p *plan.Plan, offline bool) (foreseen, error) {
+// preview returns the forecast for a release.
+func (a *app) preview(ctx context.Context, p *plan.Plan, offline bool) (previewResult, error) {
 	e, unknown := foresight.Estate{Now: time.Now()}, "--offline"
 	var risks []foresight.Risk
 	if !offline {
 		unknown = ""
-		if err := a.lookAt(ctx, p.Channel, &e, &risks); err != nil {
+		if err := a.readPreviewData(ctx, p.Channel, &e, &risks); err != nil {
 			unknown = err.Error()
 		}
 	}
 	f, err := foresight.Look(p, e)
 	if err != nil {
-		return foreseen{}, err
+		return previewResult{}, err
 	}
 	f.Risks = append(f.Risks, risks...)
-	return foreseen{p, p.Steps(), f, unknown}, nil
+	return previewResult{p, p.Steps(), f, unknown}, nil
 }
 
-// lookAt reads the channel and its processes from Nacos.
-func (a *app) lookAt(ctx context.Context, channel string, e *foresight.Estate, risks *[]foresight.Risk) error {
-	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+// readPreviewData reads the channel and its processes from Nacos.
+func (a *app) readPreviewData(ctx context.Context, channel string, e *foresight.Estate, risks *[]foresight.Risk) error {
+	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
 	defer cancel()
 	return a.withStore(ctx, func(s *store.Store, _ *Connection) error {
-		estate, reports, err := view.Estate(ctx, s, channel)
+		data, reports, err := view.PreviewData(ctx, s, channel)
 		if err != nil {
 			return err
 		}
-		*e, *risks = estate, webmq.Risks(reports, estate.Channel.Services)
+		*e, *risks = data, webmq.Risks(reports, data.Channel.Services)
 		return nil
 	})
 }

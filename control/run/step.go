@@ -1,0 +1,151 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// at returns the store with the record's fence and the limits of its plan.
+func (r *Runner) at(rec *Record) *store.Store {
+	w := rec.plan.Waits
+	opts := []store.Option{store.WithFence(rec.Revision), store.WithAuthor(r.by), store.WithNote(rec.plan.Release)}
+	if rec.plan.Replicas != nil {
+		opts = append(opts, store.WithReplicas(rec.plan.Replicas))
+	}
+	for _, o := range []struct {
+		d      time.Duration
+		option func(time.Duration) store.Option
+	}{
+		{w.Timeout, store.WithTimeout}, {w.ClientTimeout, store.WithClientTimeout}, {w.Quiet, store.WithQuiet},
+		{w.Linger, store.WithLinger}, {w.AbortLimit, store.WithAbortLimit},
+	} {
+		if o.d > 0 {
+			opts = append(opts, o.option(o.d))
+		}
+	}
+	return r.store.With(opts...)
+}
+
+// do executes the present step. It skips the parts of the step that are already done.
+func (r *Runner) do(ctx context.Context, rec *Record) error {
+	s, step, channel := r.at(rec), rec.Step(), rec.Channel
+	doc, err := s.Document(ctx, channel)
+	if err != nil {
+		return err
+	}
+	if doc.Revision != rec.Base && doc.Release.ByHand {
+		return fmt.Errorf("%s has moved the channel by hand, to revision %d (%s)", doc.Publish.By, doc.Revision, doc.Publish.Note)
+	}
+	if err := r.before(ctx, rec, doc.Channel); err != nil {
+		return err
+	}
+	if err := r.begin(ctx, rec); err != nil {
+		return err
+	}
+	switch step.Kind {
+	case plan.Activate:
+		// Do not wait for requests from before the release here: they end while the first colour is
+		// closed. Until then both colours run the same code, and none is out.
+		s = s.With(store.WithSettle(0))
+		_, err = s.Activate(ctx, channel, sdk.Release{ID: rec.plan.Release, Stable: rec.plan.First.Other(), Jitter: sdk.Duration(rec.plan.Jitter)})
+	case plan.Share:
+		if doc.Share == step.Share {
+			_, err = s.WaitConverged(ctx, channel, 0)
+		} else {
+			_, err = s.Share(ctx, channel, step.Share)
+		}
+	case plan.Promote:
+		_, err = s.Promote(ctx, channel, step.Color)
+	case plan.Close:
+		_, err = s.Close(ctx, channel, step.Color)
+	case plan.Open:
+		if rec.machine.Fences(rec.State) {
+			_, err = s.Fence(ctx, channel)
+		}
+		if err == nil {
+			_, err = s.Open(ctx, channel, step.Color)
+		}
+	case plan.DeployTo:
+		err = r.deploy(ctx, s, rec, doc.Channel)
+	case plan.Finish:
+		if _, err = s.Fence(ctx, channel); err == nil {
+			_, err = s.Finish(ctx, channel)
+		}
+	}
+	return err
+}
+
+// abort moves all traffic to the colour with the old code. If that colour is out, abort opens it
+// first.
+func (r *Runner) abort(ctx context.Context, rec *Record) error {
+	s, first := r.at(rec), rec.plan.First
+	doc, err := s.Document(ctx, rec.Channel)
+	if err != nil {
+		return err
+	}
+	if doc.Stage.Of(first.Other()) == sdk.Out {
+		if _, err := s.Open(ctx, rec.Channel, first.Other()); err != nil {
+			return err
+		}
+	}
+	if doc.IsActive() {
+		if _, err := s.Abort(ctx, rec.Channel, first, false); err != nil {
+			return err
+		}
+	}
+	if _, err = s.Fence(ctx, rec.Channel); err != nil {
+		return err
+	}
+	return r.awaitDeploymentEnded(ctx, rec.Channel)
+}
+
+// deploy installs code on the colour of the step and blocks until the new processes are there and
+// warm.
+func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *sdk.Channel) error {
+	step := rec.Step()
+	if doc.Stage.Of(step.Color) != sdk.Out {
+		return fmt.Errorf("%s is %s: %w", step.Color, doc.Stage.Of(step.Color), store.ErrNotDrained)
+	}
+	services := rec.plan.Deploy.Services
+	if len(services) == 0 {
+		services = doc.Services
+	}
+	d := Deployment{
+		Channel: rec.Channel, Release: rec.plan.Release, Color: step.Color, Services: services, Stage: rec.Stage,
+		Restore: step.Phase == plan.Restoring, Fence: rec.Revision,
+	}
+	deployer := r.deployer
+	if deployer == nil {
+		deployer = byPlan(rec.plan.Deploy)
+	}
+	deployer = &fencedDeployer{r, rec, deployer}
+	limit := rec.plan.Deploy.Timeout
+	s = s.With(store.WithTimeout(limit))
+	began := time.Time{}
+	err := r.deployOnce(ctx, rec, func(ctx context.Context) error {
+		began = time.Now()
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		return inBatches(ctx, s, deployer, d, rec.plan.Deploy)
+	})
+	if err != nil {
+		return fmt.Errorf("deploy to %s: %w", step.Color, err)
+	}
+	if !began.IsZero() {
+		s = s.With(store.WithTimeout(max(0, limit-time.Since(began))))
+	}
+	want := store.Deployment{Warm: rec.plan.Deploy.Warm, Version: rec.plan.Deploy.Version, Services: services}
+	if step.Phase != plan.Deploying { // both colours must run the same version
+		want.Like, want.Version = step.Color.Other(), ""
+	}
+	if d.Restore { // a service that still has the old code needs no new processes
+		want.Services = nil
+	}
+	_, err = s.WaitDeployed(ctx, rec.Channel, step.Color, want)
+	return err
+}
