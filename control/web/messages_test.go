@@ -41,7 +41,7 @@ func TestTranslationsMatchTheCode(t *testing.T) {
 	code := productCode(t, "../*", "../internal/*", "../../sdk", "../../mq/handover", "../../internal/input/*")
 	for _, m := range zh.messages {
 		for part := range strings.SplitSeq(placeholder.ReplaceAllString(m.pattern, `"`), `"`) {
-			if !strings.Contains(code, strings.TrimSpace(part)) {
+			if !strings.Contains(code, strings.Trim(part, " :")) {
 				t.Errorf("text/messages.zh.json: no message in the code contains %q; update the pattern %q", part, m.pattern)
 			}
 		}

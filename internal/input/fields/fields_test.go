@@ -1,6 +1,7 @@
 package fields
 
 import (
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -129,4 +130,20 @@ func TestReadsWhatIsWritten(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestMistakesAreNamed(t *testing.T) {
+	for text, want := range map[string]string{
+		"steps: [null, 50]":         "line 1: an empty list item",
+		"in:\n- ann\n-\n":           "line 3: an empty list item",
+		"key: ｕｓｅｒ":                 "full-width letters",
+		"```yaml\na: 1\n```":        "line 1: the line is a code fence",
+		"// plan\n{\n\"a\": 1}":     "line 1: a comment begins with #",
+		"a:\nb: ['null', 'ｕ', 第１批]": "[] <nil>",
+	} {
+		_, problem := Tree(text)
+		if got := fmt.Sprint(Doubts(text), problem); !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %s", text, got, want)
+		}
+	}
 }

@@ -25,7 +25,10 @@ func syntax(text string, err error) *Problem {
 		_, _ = fmt.Sscan(match[1], &line)
 	}
 	lines := strings.Split(text, "\n")
-	for n := max(1, line-1); n <= min(line+1, len(lines)); n++ {
+	for _, n := range []int{line - 1, line, line + 1, 1} { // a mistake in the first line is reported much later
+		if n < 1 || n > len(lines) {
+			continue
+		}
 		if cause := mistake(lines[n-1]); cause != "" {
 			return &Problem{Line: n, Err: errors.New(cause)}
 		}
@@ -41,6 +44,10 @@ func mistake(line string) string {
 		return "the line has a no-break or a full-width blank: type an ordinary one"
 	case strings.HasPrefix(strings.TrimLeft(line, " "), "\t"):
 		return "the line begins with a tab: indent with blanks"
+	case strings.HasPrefix(line, "```"):
+		return "the line is a code fence of Markdown: remove it"
+	case strings.HasPrefix(strings.TrimSpace(line), "//"):
+		return "a comment begins with #, not with //"
 	case fullWide.MatchString(line):
 		return "the colon is full-width (：): write an ordinary one, and a blank"
 	case match != nil:

@@ -48,6 +48,9 @@ func Read(raw []byte, column string) (*List, error) {
 	} else if err != nil {
 		return nil, err
 	}
+	if strings.HasPrefix(content, "```") {
+		return nil, errors.New("line 1 is a code fence of Markdown: remove it and the closing one")
+	}
 	t, err := parse(content)
 	if err != nil {
 		return nil, err

@@ -56,7 +56,7 @@ func TestRead(t *testing.T) {
 		{"a title", "Report of May,,\n\nuser_id,name,city\n1,Ann,Rome\n2,Bob,Rome\n", "", "1 2"},
 		{"a separator for Excel", "sep=;\nuser_id;name\n1;Ann, the boss\n", "", "1"},
 		{"a header only", "user_id,name\n", "", ""},
-		{"a table in another form", "```\nid,name,city\n1,Ann,Rome\n```\n", "", "error: the file has the columns 1, 2, 3"},
+		{"a table in another form", "===\nid,name,city\n1,Ann,Rome\n===\n", "", "error: the file has the columns 1, 2, 3"},
 		{"decimals", "id\n10086.0\n", "", `error: line 2: "10086.0" is an id that was saved as a decimal number: want 10086`},
 		{"an old Mac", "10086\r10010\r", "", "10086 10010"},
 		{"every cell", "ann,bob\ncarl,dora\n", "all", "ann bob carl dora"},
@@ -133,4 +133,10 @@ func TestReadsWhatIsWritten(t *testing.T) {
 			t.Fatalf("%s\ngot %+v, %v, want %q", b.String(), got, err, want)
 		}
 	})
+}
+
+func TestCodeFence(t *testing.T) {
+	if l, err := Read([]byte("```\n10086\n```\n"), ""); err == nil || !strings.Contains(err.Error(), "code fence") {
+		t.Errorf("got %+v, %v", l, err)
+	}
 }
