@@ -5,24 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/follow"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Limits of a [Follower].
 const (
-	followPoll  = 30 * time.Second // between two reads, plus up to 10 %
-	followRead  = 10 * time.Second // timeout of one read
-	followRetry = time.Second      // after a failed read while a message is held
+	followRetry = time.Second // after a failed read while a message is held
 
 	// lag is the minimum time for which a message of an unknown epoch is held while the process
 	// reads the history again. The server that the process reads from may lag behind the server
 	// that the producer read from.
-	lag = 30 * time.Second
+	lag = follow.MaxLag
 
 	// maxForged limits the number of remembered epochs that were never published.
 	maxForged = 64
@@ -31,13 +29,12 @@ const (
 // Follower keeps the newest migration [History] in a process. Its methods may be called
 // concurrently.
 type Follower struct {
-	source  sdk.Source
+	loop    *follow.Follower
 	log     *slog.Logger
 	client  *sdk.Client
 	history atomic.Pointer[History]
 	held    atomic.Int64
-	hurry   chan struct{} // requests an immediate read because a message is held
-	older   time.Time     // start of the period in which reads return an older history; used only by run
+	lag     follow.Lag // used only by loop
 
 	mu      sync.Mutex
 	last    time.Time     // start time of the newest successful read; zero before the first one
@@ -53,26 +50,16 @@ type Follower struct {
 // until the client is shut down.
 func Follow(client *sdk.Client) *Follower {
 	f := &Follower{
-		client: client, source: client.Source(), log: client.Logger(), hurry: make(chan struct{}, 1), changed: make(chan struct{}),
+		client: client, log: client.Logger(), lag: follow.Lag{}, changed: make(chan struct{}),
 		forged: map[string]bool{}, subs: map[int]func(){},
 	}
 	f.history.Store(&History{APIVersion: sdk.APIVersion})
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		f.run(ctx)
-	}()
-	client.AddPart("mq history", followed{f})
-	client.OnShutdown(sdk.StopClients, "mq history", func(ctx context.Context) error {
-		cancel()
-		select {
-		case <-ended:
-			return nil
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
+	f.loop = follow.New(follow.Config{
+		Source: client.Source(), Logger: f.log, RetryFirst: followRetry, RetryMax: follow.PollInterval,
+		Apply: f.applyPushes, Read: f.read,
 	})
+	client.AddPart("mq history", followed{f})
+	client.OnShutdown(sdk.StopClients, "mq history", follow.Go(f.loop.Run))
 	return f
 }
 
@@ -138,64 +125,23 @@ func (f *Follower) subscribe(changed func()) (stop func()) {
 	}
 }
 
-func (f *Follower) run(ctx context.Context) {
-	pushed := make(chan string, 16)
-	var stop func()
-	defer func() {
-		if stop != nil {
-			stop()
-		}
-	}()
-	for wait := time.Duration(0); ; {
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
-			return
-		case doc := <-pushed:
-			timer.Stop()
-			f.judge(doc, false)
-			wait = followPoll
-			continue
-		case <-f.hurry:
-			timer.Stop()
-		case <-timer.C:
-		}
-		if stop == nil {
-			stop = f.watch(pushed)
-		}
-		if f.read(ctx) {
-			wait = followPoll + rand.N(followPoll/10)
-		} else {
-			wait = min(max(2*wait, followRetry), followPoll)
-		}
+func (f *Follower) applyPushes(pushed map[string][]string) (poll bool) {
+	for _, doc := range pushed[DataID] {
+		f.apply(doc, false)
 	}
+	return false
 }
 
-// watch subscribes to changes of the document. It returns nil if the source refuses the
-// subscription.
-func (f *Follower) watch(pushed chan<- string) (stop func()) {
-	stop, err := f.source.Watch(DataID, func(doc string) {
-		select {
-		case pushed <- doc:
-		default: // the next poll reads it
-		}
-	})
-	if err != nil {
-		f.log.Warn("bluegreen: cannot watch", "document", DataID, "error", err)
+// read loads the document on a poll.
+func (f *Follower) read(ctx context.Context, poll bool) error {
+	if !poll {
 		return nil
 	}
-	return stop
-}
-
-// read loads the document and reports whether the source returned it.
-func (f *Follower) read(ctx context.Context) bool {
+	f.loop.Watch(DataID)
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, followRead)
-	defer cancel()
-	doc, err := f.source.Load(ctx, DataID)
+	doc, err := f.loop.Load(ctx, DataID)
 	if err == nil {
-		f.judge(doc, true)
+		f.apply(doc, true)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -204,21 +150,16 @@ func (f *Follower) read(ctx context.Context) bool {
 		f.last = began
 	}
 	f.wake()
-	return err == nil
+	return err
 }
 
-// judge adopts a document if it continues the current history. An older document may arrive late:
+// apply adopts a document if it continues the current history. An older document may arrive late:
 // by a push, or for up to lag also by a read from a server that lags behind.
-func (f *Follower) judge(doc string, read bool) {
+func (f *Follower) apply(doc string, read bool) {
 	before := f.history.Load()
 	h, err := ParseHistory(doc)
 	older := err == nil && h.before(before) && before.Follows(h) == nil
-	if !older {
-		f.older = time.Time{}
-	} else if f.older.IsZero() {
-		f.older = time.Now()
-	}
-	if older && (!read || time.Since(f.older) < lag) {
+	if f.lag.Tolerates(DataID, older, read) {
 		return
 	}
 	if err == nil {
@@ -228,11 +169,11 @@ func (f *Follower) judge(doc string, read bool) {
 		err = fmt.Errorf("%w: revision %d after %d", ErrRewritten, h.Revision, before.Revision)
 	}
 	f.mu.Lock()
-	told := f.problem != nil && err != nil && f.problem.Error() == err.Error()
+	logged := f.problem != nil && err != nil && f.problem.Error() == err.Error()
 	f.problem = err
 	f.mu.Unlock()
 	switch {
-	case err != nil && !told:
+	case err != nil && !logged:
 		f.log.Error("bluegreen: the history of handovers is not followed", "document", DataID, "epoch", before.Epoch, "error", err)
 	case err == nil && (before.before(h) || !h.equal(before)):
 		f.history.Store(h)
@@ -275,15 +216,15 @@ func (f *Follower) hold(ctx context.Context, sub Subscription, s Stamp) (Ownersh
 	f.held.Add(1)
 	defer f.held.Add(-1)
 	// A read that starts later returns every epoch that was published before the message was sent.
-	settled := time.Now().Add(lag)
+	conclusive := time.Now().Add(lag)
 	key := s.Property()
-	poke(f.hurry)
+	f.loop.Poll()
 	retry := time.NewTicker(followRetry)
 	defer retry.Stop()
 	for {
 		f.mu.Lock()
 		o := Owner(f.history.Load(), sub, s)
-		late := !f.last.Before(settled) && f.problem == nil
+		late := !f.last.Before(conclusive) && f.problem == nil
 		if o.Ahead && late && len(f.forged) < maxForged && !f.forged[key] {
 			f.forged[key] = true
 			f.log.Warn("bluegreen: messages of an epoch that was never published belong to the base group", "epoch", key, "subscription", sub.String())
@@ -299,7 +240,7 @@ func (f *Follower) hold(ctx context.Context, sub Subscription, s Stamp) (Ownersh
 		select {
 		case <-changed:
 		case <-retry.C:
-			poke(f.hurry)
+			f.loop.Poll()
 		case <-ctx.Done():
 			return Ownership{}, fmt.Errorf("bluegreen: a message of epoch %s is held: %w", key, errors.Join(context.Cause(ctx), f.Problem()))
 		}

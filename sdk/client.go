@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/follow"
 )
 
 // Client follows the traffic rules for one process. Create one with [NewClient] and share it; all
@@ -25,6 +27,7 @@ type Client struct {
 	id       Identity
 	source   Source
 	cfg      config
+	follower *follow.Follower
 	activity Activity
 	rules    atomic.Pointer[Rules]
 	changed  atomic.Pointer[chan struct{}] // closed when rules is replaced
@@ -33,9 +36,8 @@ type Client struct {
 	stats    stats
 
 	mu       sync.Mutex
-	inbox    map[string][]string // pushed documents that the run loop has not checked yet
-	refresh  map[string]bool     // channels to load again
-	asked    map[string]int64    // channel → newest revision passed to Refresh
+	refresh  map[string]bool  // channels to load again
+	asked    map[string]int64 // channel → newest revision passed to Refresh
 	parts    []namedPart
 	shared   map[any]any
 	hooks    []hook
@@ -52,7 +54,6 @@ type Client struct {
 	messaging Messages     // newest answer of the parts
 	lined     []LineReport // newest answer of the parts
 
-	wake   chan struct{} // wakes the run loop
 	report chan struct{} // wakes the report loop
 
 	leaving chan struct{} // closed when Shutdown begins
@@ -63,11 +64,8 @@ type Client struct {
 	wg      sync.WaitGroup
 
 	// Owned by the run loop.
-	state     *ruleState
-	published int // version of state that the published snapshot was built from
-	watching  map[string]func()
-	unwatched map[string]string // documents that cannot be watched → error
-
+	state        *ruleState
+	published    int  // version of state that the published snapshot was built from
 	unwritable   bool // the last attempt to write the last-good file failed
 	sourceOutage outage
 }
@@ -115,13 +113,17 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &Client{
 		id: id, source: source, cfg: newConfig(id, opts), shared: map[any]any{},
-		loaded: make(chan struct{}), inbox: map[string][]string{}, refresh: map[string]bool{},
+		loaded: make(chan struct{}), refresh: map[string]bool{},
 		asked: map[string]int64{}, subs: map[int]*subscription{}, progress: map[string]ChannelReport{}, reached: map[string]int64{}, loads: map[string]Load{},
-		wake: make(chan struct{}, 1), report: make(chan struct{}, 1), cancel: cancel,
+		report: make(chan struct{}, 1), cancel: cancel,
 		leaving: make(chan struct{}), goodbye: make(chan struct{}), stopped: make(chan struct{}),
-		watching: map[string]func(){}, unwatched: map[string]string{},
 		sourceOutage: outage{began: "bluegreen: the rules cannot be read", ended: "bluegreen: the rules can be read again"},
 	}
+	c.follower = follow.New(follow.Config{
+		Source: source, Logger: c.cfg.logger, RetryFirst: retryFirst, RetryMax: retryMax,
+		Interval: func() time.Duration { return c.cfg.pollMin + c.cfg.jitter(c.cfg.pollMin) },
+		Apply:    c.applyPushes, Read: c.read, Done: c.endRound,
+	})
 	c.activity.onEdge = c.edge
 	changed := make(chan struct{})
 	c.changed.Store(&changed)
@@ -271,7 +273,7 @@ func (c *Client) Refresh(channel string, revision int64) {
 	}
 	c.asked[channel] = revision
 	c.refresh[channel] = true
-	poke(c.wake)
+	c.follower.Wake()
 }
 
 // WaitFor blocks until the rules contain the channel at the revision or a later one, and returns
@@ -301,7 +303,7 @@ func (c *Client) AddPart(name string, p Part) {
 
 // Recheck triggers a new check of all parts. Adapters call it when their own state changes or
 // when they see a change of other processes.
-func (c *Client) Recheck() { poke(c.wake) }
+func (c *Client) Recheck() { c.follower.Wake() }
 
 // edge is called by the activity counters when a colour or lane becomes busy or idle.
 func (c *Client) edge(channel string, color Color) {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// follow runs f on a client that follows channel shop at revision 5.
-func follow(t *testing.T, f func(t *testing.T, w *testClient)) {
+// withClient runs f on a client that follows channel shop at revision 5.
+func withClient(t *testing.T, f func(t *testing.T, w *testClient)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, channel(revision(5)))
@@ -44,7 +44,7 @@ func TestRefusedDocuments(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			follow(t, func(t *testing.T, w *testClient) {
+			withClient(t, func(t *testing.T, w *testClient) {
 				w.pushed(tt.doc)
 				w.following(5)
 				w.problem(tt.problem)
@@ -78,7 +78,7 @@ func TestBackToWhatIsFollowed(t *testing.T) {
 	for _, lost := range []bool{false, true} {
 		for _, dataID := range []string{IndexDataID, ChannelDataID("shop")} {
 			t.Run(fmt.Sprintf("%s lost=%v", dataID, lost), func(t *testing.T) {
-				follow(t, func(t *testing.T, w *testClient) {
+				withClient(t, func(t *testing.T, w *testClient) {
 					good, _ := w.source.Load(t.Context(), dataID)
 					w.source.Put(dataID, "broken: [")
 					w.problem("invalid document")
@@ -97,7 +97,7 @@ func TestBackToWhatIsFollowed(t *testing.T) {
 
 // TestLatePush: the client ignores a push that arrives after a newer one and reports no problem.
 func TestLatePush(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		six, seven := document(t, channel(revision(6))), document(t, channel(revision(7)))
 		w.pushed(seven)
 		w.following(7)
@@ -109,13 +109,22 @@ func TestLatePush(t *testing.T) {
 		w.source.set(func() { w.source.deaf = true })
 		w.pushed(nine)
 		w.source.set(func() { w.source.deaf = false })
-		w.client.mu.Lock()
-		w.client.inbox[ChannelDataID("shop")] = []string{nine, eight}
-		w.client.mu.Unlock()
-		w.client.Recheck()
+		w.whileBusy(func() {
+			w.source.replay(ChannelDataID("shop"), nine)
+			w.source.replay(ChannelDataID("shop"), eight)
+		})
 		w.following(9)
 		w.problem("")
 	})
+}
+
+// whileBusy blocks the run loop during f, so that the pushes of f arrive together.
+func (w *testClient) whileBusy(f func()) {
+	done := make(chan struct{})
+	defer close(done)
+	w.client.AddPart("busy", PartFunc(func(*Channel) []string { <-done; return nil }))
+	synctest.Wait()
+	f()
 }
 
 // replay pushes a content without changing the result of a load.
@@ -132,7 +141,7 @@ func (s *countingSource) replay(dataID, content string) {
 }
 
 func TestSourceLostLater(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		w.source.SetError(errDown)
 		before := w.source.total()
 		time.Sleep(time.Hour)
@@ -161,7 +170,7 @@ func TestSourceLostLater(t *testing.T) {
 }
 
 func TestLostPushIsHealedByThePoll(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		w.source.set(func() { w.source.deaf = true })
 		w.publish(channel(revision(6)))
 		w.following(5)
@@ -177,7 +186,7 @@ func TestLostPushIsHealedByThePoll(t *testing.T) {
 }
 
 func TestNewerIndexLoadsTheChannel(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		w.source.set(func() { w.source.deaf = true })
 		w.put(channel(revision(6)))
 		w.source.set(func() { w.source.deaf = false })
@@ -216,7 +225,7 @@ func TestWatchFailsForAWhile(t *testing.T) {
 func TestBehindIsReadOncePerPoll(t *testing.T) {
 	for name, doc := range map[string]string{"broken": "broken: [", "old": document(t, channel(revision(5)))} {
 		t.Run(name, func(t *testing.T) {
-			follow(t, func(t *testing.T, w *testClient) {
+			withClient(t, func(t *testing.T, w *testClient) {
 				w.source.set(func() { w.source.deaf = true })
 				w.pushed(doc)
 				w.source.set(func() { w.source.deaf = false })
@@ -244,7 +253,7 @@ func TestBehindIsReadOncePerPoll(t *testing.T) {
 // TestLoadFailsForAWhile: if the source fails to return a channel of the index, the client
 // retries and keeps the watch.
 func TestLoadFailsForAWhile(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		w.source.set(func() { w.source.fail[ChannelDataID("new")] = true })
 		w.publish(channel(named("new", "mail")))
 		time.Sleep(time.Minute)
@@ -269,17 +278,16 @@ func TestLoadFailsForAWhile(t *testing.T) {
 }
 
 func TestChannelsThatLeaveTheIndex(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		w.publish(channel(idle, named("gone", "mail")))
 		w.publish(channel(named("kept", "stock")))
 		synctest.Wait()
 		delete(w.index.Channels, "gone")
 		delete(w.index.Channels, "kept")
-		w.client.mu.Lock() // so that the deletions and the index arrive together
-		w.client.inbox[ChannelDataID("gone")] = []string{""}
-		w.client.inbox[IndexDataID] = []string{document(t, indexOf(100, w.index.Channels))}
-		w.client.mu.Unlock()
-		w.client.Recheck()
+		w.whileBusy(func() {
+			w.source.replay(ChannelDataID("gone"), "")
+			w.source.replay(IndexDataID, document(t, indexOf(100, w.index.Channels)))
+		})
 		w.problem("not in the index")
 		r := w.client.Rules()
 		if r.Channel("gone") != nil || r.Channel("kept") == nil || r.Channel("shop") == nil {
@@ -316,7 +324,7 @@ func TestIndexGoesBackOrVanishes(t *testing.T) {
 		"two":   {"apiVersion: bluegreen/v1\nrevision: 0\nchannels: {A: 0, B: 0, C: 0}\n", "revision"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			follow(t, func(t *testing.T, w *testClient) {
+			withClient(t, func(t *testing.T, w *testClient) {
 				w.putIndex() // revision 2
 				w.source.Put(IndexDataID, tt.doc)
 				time.Sleep(time.Hour)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 )
 
 // recheck checks whether every part follows the rules, and stores the result. Only the run loop
@@ -184,7 +186,7 @@ func (c *Client) reportLoop(ctx context.Context) {
 		if err := c.cfg.reporter.Report(ctx, now); err != nil {
 			c.stats.reportErrors.Add(1)
 			failing.note(c, &c.links.Reporter, err)
-			if !pause(ctx, time.Second) {
+			if !pause.For(ctx, time.Second) {
 				return
 			}
 			poke(c.report)
@@ -301,19 +303,4 @@ func edge(ch *Channel, was, is ChannelReport) bool {
 		}
 	}
 	return false
-}
-
-// pause waits for d and returns false if the context ended before.
-func pause(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return ctx.Err() == nil
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
 }

@@ -7,6 +7,8 @@ import (
 	"hash/crc32"
 	"slices"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 )
 
 // GoodbyePrefix and a number below 16 form the name of a document. It lists the boot IDs of
@@ -125,7 +127,7 @@ func note(ctx context.Context, notes notebook, boot string) error {
 		if err = publish(ctx, id, text, old); err == nil || !errors.Is(err, ErrConflict) {
 			return err
 		}
-		if !pause(ctx, RandomDelay(time.Duration(min(i, 20))*10*time.Millisecond)) {
+		if !pause.For(ctx, RandomDelay(time.Duration(min(i, 20))*10*time.Millisecond)) {
 			return err
 		}
 	}

@@ -97,14 +97,3 @@ func (c *Client) noteSource(err error) {
 			where(location, slog.String("document", IndexDataID))...)
 	}
 }
-
-// first returns the first error, so that an unreachable source is reported once and not once for
-// each document.
-func first(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/follow"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
@@ -98,7 +99,7 @@ func judgeList(name, text string, have *condition.List) (*condition.List, error)
 	if l.Equal(have) {
 		return have, nil
 	}
-	if err := judgeRevision(have.Revision, l.Revision); err != nil {
+	if err := follow.CheckRevision(have.Revision, l.Revision); err != nil {
 		return nil, err
 	}
 	return l, nil
@@ -163,7 +164,7 @@ func (s *ruleState) withLists(r *Rules) *Rules {
 // be read, the next poll tries again; this delays nothing else.
 func (c *Client) readLists(ctx context.Context, poll bool) {
 	for _, name := range c.state.listsBehind(poll) {
-		c.watch(ListDataID(name))
+		c.follower.Watch(ListDataID(name))
 		text, err := c.load(ctx, ListDataID(name))
 		if err != nil {
 			c.state.blameList(name, err)

@@ -9,7 +9,7 @@ import (
 
 // TestRefreshIsCoalesced: many calls that report a newer revision cause one read.
 func TestRefreshIsCoalesced(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		w.source.set(func() { w.source.deaf = true })
 		w.put(channel(revision(6)))
 		before := w.source.loaded(ChannelDataID("shop"))
@@ -27,7 +27,7 @@ func TestRefreshIsCoalesced(t *testing.T) {
 
 // TestRefreshOutlivesAnError: a refresh is retried if the source does not answer.
 func TestRefreshOutlivesAnError(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		w.source.set(func() { w.source.deaf = true; w.source.fail[ChannelDataID("shop")] = true })
 		w.put(channel(revision(6)))
 		w.client.Refresh("shop", 6)
@@ -41,7 +41,7 @@ func TestRefreshOutlivesAnError(t *testing.T) {
 // TestRefreshOfNonsense: the client looks up at most maxAsked unknown names, keeps no state for
 // them, and still refreshes known channels.
 func TestRefreshOfNonsense(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		before := w.source.total()
 		for i := range 5000 {
 			w.client.Refresh(fmt.Sprintf("nonsense-%d", i), 1)

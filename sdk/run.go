@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -13,64 +14,30 @@ import (
 const (
 	retryFirst = 200 * time.Millisecond // first pause after a failed load
 	retryMax   = 5 * time.Second
-	loadLimit  = 10 * time.Second
-	maxInbox   = 16 // pushes of one document that wait to be checked
-	loaders    = 8  // documents that are loaded at the same time
+	loaders    = 8 // documents that are loaded at the same time
 )
 
 // run is the only goroutine that checks documents and publishes snapshots.
 func (c *Client) run(ctx context.Context) {
-	next := time.NewTimer(0)
-	defer next.Stop()
-	deadline := time.NewTimer(c.cfg.startTimeout)
-	defer deadline.Stop()
-	retry, poll, failing := retryFirst, true, false
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-c.wake:
-		case <-next.C:
-			poll = true
-		case <-deadline.C:
-			c.giveUpWaiting()
-			continue
-		}
-		poll = c.judgeInbox() || poll
-		ok := true
-		if poll || !failing { // while the source fails, only the timer triggers another read
-			err := c.read(ctx, poll)
-			if ctx.Err() != nil {
-				return
-			}
-			c.noteSource(err)
-			ok = err == nil
-			failing = !ok
-		}
-		if !ok {
-			c.stats.loadErrors.Add(1)
-			next.Reset(retry)
-			retry = min(2*retry, retryMax)
-		} else if poll {
-			retry = retryFirst
-			next.Reset(c.cfg.pollMin + c.cfg.jitter(c.cfg.pollMin))
-		}
-		poll = false
-		if c.state.indexRead {
-			c.show(!failing)
-		}
-		c.recheck()
-	}
+	defer time.AfterFunc(c.cfg.startTimeout, c.follower.Wake).Stop()
+	c.follower.Run(ctx)
 }
 
-// judgeInbox applies the pushed documents. Pushes can arrive late and out of order, so a rejected
-// push only means that the document must be read again. judgeInbox returns true if the index must
+// endRound publishes the documents of a round of the follower, and checks the parts.
+func (c *Client) endRound(readErr error) {
+	if c.state.indexRead {
+		c.show(readErr == nil)
+	}
+	if c.Rules().Origin() == NotLoaded && c.age() >= c.cfg.startTimeout {
+		c.giveUpWaiting()
+	}
+	c.recheck()
+}
+
+// applyPushes applies the pushed documents. Pushes can arrive late and out of order, so a rejected
+// push only means that the document must be read again. applyPushes returns true if the index must
 // be read again.
-func (c *Client) judgeInbox() (readIndex bool) {
-	c.mu.Lock()
-	inbox := c.inbox
-	c.inbox = map[string][]string{}
-	c.mu.Unlock()
+func (c *Client) applyPushes(inbox map[string][]string) (readIndex bool) {
 	for _, text := range inbox[IndexDataID] {
 		c.state.setIndex(text)
 		readIndex = c.state.index.problem != nil
@@ -92,42 +59,26 @@ func (c *Client) judgeInbox() (readIndex bool) {
 	return readIndex
 }
 
-// watch starts to watch a document, unless it is watched already.
-func (c *Client) watch(dataID string) {
-	if c.watching[dataID] != nil {
-		return
-	}
-	stop, err := c.source.Watch(dataID, func(content string) {
-		c.mu.Lock()
-		waiting := c.inbox[dataID]
-		c.inbox[dataID] = append(waiting[max(0, len(waiting)-maxInbox+1):], content)
-		c.mu.Unlock()
-		poke(c.wake)
-	})
-	if err != nil {
-		if text := err.Error(); c.unwatched[dataID] != text {
-			c.unwatched[dataID] = text
-			c.cfg.logger.Warn("bluegreen: cannot watch", "document", dataID, "error", err)
-		}
-		return
-	}
-	delete(c.unwatched, dataID)
-	c.watching[dataID] = stop
-}
-
 // read loads all outdated documents. On a poll it reads the index first.
 func (c *Client) read(ctx context.Context, poll bool) (err error) {
 	if poll {
 		err = c.pollIndex(ctx)
 	}
-	err = first(err, c.loadBehind(ctx, poll))
+	err = cmp.Or(err, c.loadBehind(ctx, poll))
 	c.readLists(ctx, poll)
+	if ctx.Err() != nil {
+		return err // a shutdown is not an outage
+	}
+	c.noteSource(err)
+	if err != nil {
+		c.stats.loadErrors.Add(1)
+	}
 	return err
 }
 
 // pollIndex watches and reads the index.
 func (c *Client) pollIndex(ctx context.Context) error {
-	c.watch(IndexDataID)
+	c.follower.Watch(IndexDataID)
 	text, err := c.load(ctx, IndexDataID)
 	if err == nil {
 		c.state.setIndex(text)
@@ -138,20 +89,19 @@ func (c *Client) pollIndex(ctx context.Context) error {
 // load reads a document. Until the process has its first rules, load waits no longer than the
 // start timeout: a source that hangs must not delay the use of the last good rules.
 func (c *Client) load(ctx context.Context, dataID string) (string, error) {
-	limit := loadLimit
 	if c.Rules().Origin() == NotLoaded {
-		limit = min(limit, c.cfg.startTimeout-c.age())
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.cfg.startTimeout-c.age())
+		defer cancel()
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	return c.source.Load(ctx, dataID)
+	return c.follower.Load(ctx, dataID)
 }
 
 // loadBehind watches all channels that the index names. It loads each channel whose revision is
 // older than in the index or in a call of Refresh. It returns the first error.
 func (c *Client) loadBehind(ctx context.Context, poll bool) error {
 	for name := range c.state.index.good.Channels {
-		c.watch(ChannelDataID(name))
+		c.follower.Watch(ChannelDataID(name))
 	}
 	names := c.state.behind(poll)
 	c.mu.Lock()
@@ -189,7 +139,7 @@ func (c *Client) loadChannels(ctx context.Context, names []string) error {
 		}
 		c.state.setLoaded(name, texts[i])
 	}
-	return first(errs...)
+	return cmp.Or(errs...)
 }
 
 // show publishes the documents read so far. A process that has no rules yet publishes a pushed
@@ -211,12 +161,7 @@ func (c *Client) publish() {
 	}
 	c.published = c.state.version
 	c.install(c.state.rules(FromSource))
-	for dataID, stop := range c.watching {
-		if !c.state.follows(dataID) {
-			stop()
-			delete(c.watching, dataID)
-		}
-	}
+	c.follower.Retain(c.state.follows)
 }
 
 // install publishes a snapshot unless it equals the current one.
@@ -286,20 +231,15 @@ func (c *Client) logChange(before, now *Rules) {
 
 // giveUpWaiting falls back to the last-good file when the start timeout has passed.
 func (c *Client) giveUpWaiting() {
-	if c.Rules().Origin() != NotLoaded {
-		return
-	}
 	if f := c.state.fallback; f != nil {
 		if err := c.state.load(f); err == nil {
 			c.cfg.logger.Warn("bluegreen: no answer from the rules' source; following the last good ones",
 				"file", c.cfg.lastGood, "error", c.Links().Source.Err)
 			c.install(c.state.rules(FromFile))
-			c.recheck()
 			return
 		}
 	}
 	c.cfg.logger.Error("bluegreen: no answer from the rules' source and no last good rules; no channel is assumed active",
 		"error", c.Links().Source.Err)
 	c.install(c.state.rules(Assumed))
-	c.recheck()
 }

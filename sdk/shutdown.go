@@ -123,9 +123,6 @@ func (c *Client) shutdown(ctx context.Context) error {
 func (c *Client) end(context.Context) error {
 	c.cancel()
 	c.wg.Wait()
-	for _, stop := range c.watching {
-		stop()
-	}
 	c.endSubscriptions()
 	return nil
 }

@@ -7,13 +7,15 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/follow"
 )
 
 // Errors of documents that are well-formed but must not be followed.
 var (
-	ErrGoesBack  = errors.New("revision goes back")
-	ErrSameRev   = errors.New("same revision, other content")
-	ErrGone      = errors.New("document is gone")
+	ErrGoesBack  = follow.ErrGoesBack // the revision is lower than that of the followed document
+	ErrSameRev   = follow.ErrSameRev  // the content has changed, but the revision has not
+	ErrGone      = follow.ErrGone     // the document does not exist
 	ErrWrongName = errors.New("document names another channel")
 	errUnlisted  = errors.New("active, but not in the index")
 )
@@ -67,7 +69,7 @@ func (s *ruleState) setIndex(text string) {
 		}
 		return
 	}
-	h.good, h.text, h.problem = ix, text, nil
+	h.good, h.text, h.problem = *ix, text, nil
 	s.version++
 	s.forgetUnlisted()
 }
@@ -80,33 +82,14 @@ func (s *ruleState) blame(problem *error, err error) {
 	*problem = err
 }
 
-func judgeIndex(text string, h *heldIndex) (Index, error) {
-	if text == "" {
-		if h.text == "" {
-			return Index{}, nil
-		}
-		return Index{}, fmt.Errorf("%w; keeping revision %d", ErrGone, h.good.Revision)
+func judgeIndex(text string, h *heldIndex) (*Index, error) {
+	var good *Index
+	if h.text != "" {
+		good = &h.good
+	} else if text == "" {
+		return &Index{}, nil // nothing was published yet
 	}
-	ix, err := ParseIndex(text)
-	if err != nil {
-		return Index{}, err
-	}
-	if h.text != "" && text != h.text { // the same text means a return to the followed document
-		if err := judgeRevision(h.good.Revision, ix.Revision); err != nil {
-			return Index{}, err
-		}
-	}
-	return *ix, nil
-}
-
-func judgeRevision(have, got int64) error {
-	switch {
-	case got < have:
-		return fmt.Errorf("%w: %d after %d", ErrGoesBack, got, have)
-	case got == have:
-		return fmt.Errorf("%w: %d", ErrSameRev, got)
-	}
-	return nil
+	return follow.Next(good, h.text, text, ParseIndex, func(ix *Index) int64 { return ix.Revision })
 }
 
 // setChannel checks a channel's document and keeps it if it is valid.
@@ -136,28 +119,14 @@ func (s *ruleState) setChannel(name, text string) {
 }
 
 func judgeChannel(name, text string, h *heldChannel) (*Channel, error) {
-	if text == "" {
-		if h.good == nil {
-			return nil, ErrGone
+	parse := func(text string) (*Channel, error) {
+		ch, err := ParseChannel(text)
+		if err == nil && ch.Name != name {
+			err = fmt.Errorf("%w: %q", ErrWrongName, ch.Name)
 		}
-		return nil, fmt.Errorf("%w; keeping revision %d", ErrGone, h.good.Revision)
+		return ch, err
 	}
-	if h.good != nil && text == h.text {
-		return h.good, nil // return to the followed document
-	}
-	ch, err := ParseChannel(text)
-	if err != nil {
-		return nil, err
-	}
-	if ch.Name != name {
-		return nil, fmt.Errorf("%w: %q", ErrWrongName, ch.Name)
-	}
-	if h.good != nil {
-		if err := judgeRevision(h.good.Revision, ch.Revision); err != nil {
-			return nil, err
-		}
-	}
-	return ch, nil
+	return follow.Next(h.good, h.text, text, parse, func(ch *Channel) int64 { return ch.Revision })
 }
 
 // forgetUnlisted drops channels that the index no longer names. It keeps active channels, and

@@ -40,7 +40,7 @@ func (r *revisions) check(t *testing.T, who string, last int64) {
 // TestHundredPublishes: the revisions increase, and the last one always arrives. Slow and
 // panicking subscribers do not affect others.
 func TestHundredPublishes(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		var fast, slow, panicking revisions
 		w.client.Subscribe(fast.add)
 		w.client.Subscribe(func(r *Rules) { slow.add(r); time.Sleep(300 * time.Millisecond) })
@@ -70,7 +70,7 @@ func TestHundredPublishes(t *testing.T) {
 
 // TestPublishBurst does the same without a pause between the publishes.
 func TestPublishBurst(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		var all revisions
 		w.client.Subscribe(all.add)
 		var wg sync.WaitGroup
@@ -85,7 +85,7 @@ func TestPublishBurst(t *testing.T) {
 }
 
 func TestSubscribeTellsThePresentFirst(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		var got revisions
 		w.client.Subscribe(got.add)
 		synctest.Wait()
@@ -99,7 +99,7 @@ func TestSubscribeTellsThePresentFirst(t *testing.T) {
 }
 
 func TestSubscribeCancel(t *testing.T) {
-	follow(t, func(t *testing.T, w *testClient) {
+	withClient(t, func(t *testing.T, w *testClient) {
 		var running, calls atomic.Int64
 		cancel := w.client.Subscribe(func(*Rules) {
 			calls.Add(1)

@@ -5,25 +5,20 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/follow"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
 const (
-	followPoll  = 30 * time.Second // approximate time between two reads, which detect lost pushes
-	followRead  = 10 * time.Second // timeout of one read
-	followRetry = time.Second      // delay after the first failed read
-	followSlow  = 5 * time.Second  // maximum delay after further failed reads
+	followRetry = time.Second     // delay after the first failed read
+	followSlow  = 5 * time.Second // maximum delay after further failed reads
 
-	// lag is how long reads may return an older document before this counts as a problem. A
-	// lagging server of a cluster can cause it.
-	lag = 30 * time.Second
 )
 
 // Follower follows the newest document of a line and counts the units of this process. Its
@@ -31,6 +26,7 @@ const (
 type Follower struct {
 	client *sdk.Client
 	name   string
+	loop   *follow.Follower
 	now    atomic.Pointer[Chooser] // nil: no line was read yet; guarded by mu for writes
 
 	mu      sync.Mutex
@@ -44,7 +40,7 @@ type Follower struct {
 
 	idle chan struct{} // signals that a closed set may have no more units
 
-	held held // owned by run
+	held held // owned by loop
 }
 
 // Option configures [Follow].
@@ -69,28 +65,26 @@ func Follow(client *sdk.Client, name string, opts ...Option) *Follower {
 	notes, _ := client.Source().(Notes)
 	f := &Follower{
 		client: client, name: name, open: map[string]int64{}, changed: make(chan struct{}), idle: make(chan struct{}, 1), book: newNotebook(client, notes),
-		held: held{name: name, lists: map[string]*condition.List{}, problems: map[string]error{}, older: map[string]time.Time{}},
+		held: held{name: name, lists: map[string]*condition.List{}, problems: map[string]error{}, lag: follow.Lag{}},
 	}
 	for _, o := range opts {
 		o.apply(f)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
+	f.loop = follow.New(follow.Config{
+		Source: client.Source(), Logger: client.Logger(), RetryFirst: followRetry, RetryMax: followSlow,
+		Apply: f.applyPushes, Read: f.read,
+	})
+	stop := follow.Go(func(ctx context.Context) {
 		var notes sync.WaitGroup
 		notes.Go(func() { f.keepNotes(ctx) })
-		f.run(ctx)
+		f.loop.Run(ctx)
 		notes.Wait()
-	}()
+	})
 	client.AddPart("line "+name, follower{f})
 	client.OnShutdown(sdk.StopJobs, "line "+name, func(context.Context) error { f.leave(); return nil })
 	client.OnShutdown(sdk.StopClients, "line "+name, func(ctx context.Context) error {
-		cancel()
-		select {
-		case <-ended:
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := stop(ctx); err != nil {
+			return err
 		}
 		if f.Line() != nil {
 			f.tidy(ctx, true)
@@ -163,80 +157,35 @@ func (p follower) Lines() []sdk.LineReport {
 	return []sdk.LineReport{r}
 }
 
-// push is a document that has changed.
-type push struct{ dataID, text string }
-
-// run is the only goroutine that checks documents.
-func (f *Follower) run(ctx context.Context) {
-	pushed, watched := make(chan push, 16), map[string]func(){}
-	defer func() {
-		for _, stop := range watched {
-			stop()
-		}
-	}()
-	for wait := time.Duration(0); ; {
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
-			return
-		case p := <-pushed:
-			timer.Stop()
-			wait = followPoll
-			f.held.take(p.dataID, p.text, false)
-			if f.held.complete() {
+// applyPushes requests a poll if the pushed line names a list that was not read yet.
+func (f *Follower) applyPushes(pushed map[string][]string) (poll bool) {
+	for dataID, texts := range pushed {
+		for _, text := range texts {
+			if f.held.take(dataID, text, false); f.held.complete() {
 				f.install(nil)
-				continue
 			}
-		case <-timer.C:
-		}
-		err := f.read(ctx, watched, pushed)
-		f.install(err)
-		if err == nil {
-			wait = followPoll + rand.N(followPoll/10)
-		} else {
-			wait = min(max(2*wait, followRetry), followSlow)
 		}
 	}
+	return !f.held.complete()
 }
 
-// read reads the line's document, and then the lists that it names.
-func (f *Follower) read(ctx context.Context, watched map[string]func(), pushed chan<- push) error {
-	for done := 0; ; done++ {
-		wanted := f.held.wanted()
-		if done >= len(wanted) {
-			return nil
-		}
-		id := wanted[done]
-		if watched[id] == nil {
-			f.watch(id, watched, pushed)
-		}
-		text, err := f.load(ctx, id)
+// read reads the line's document on a poll, and then the lists that it names.
+func (f *Follower) read(ctx context.Context, poll bool) error {
+	if !poll {
+		return nil
+	}
+	for i := 0; i < len(f.held.wanted()); i++ { // the first document changes the list
+		dataID := f.held.wanted()[i]
+		f.loop.Watch(dataID)
+		text, err := f.loop.Load(ctx, dataID)
 		if err != nil {
-			return err // the client logs a source that does not answer
+			f.install(err) // the client logs an unreachable source
+			return err
 		}
-		f.held.take(id, text, true)
+		f.held.take(dataID, text, true)
 	}
-}
-
-func (f *Follower) load(ctx context.Context, dataID string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, followRead)
-	defer cancel()
-	return f.client.Source().Load(ctx, dataID)
-}
-
-func (f *Follower) watch(dataID string, watched map[string]func(), pushed chan<- push) {
-	stop, err := f.client.Source().Watch(dataID, func(text string) {
-		select {
-		case pushed <- push{dataID, text}:
-		default: // the next poll reads it
-		}
-	})
-	if err != nil {
-		f.client.Logger().Warn("bluegreen: cannot watch", "document", dataID, "error", err)
-		return
-	}
-	watched[dataID] = stop
+	f.install(nil)
+	return nil
 }
 
 // install makes the documents that were read effective for new units, and records errors.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/follow"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
@@ -149,7 +150,7 @@ func TestFollowsTheLastGoodDocument(t *testing.T) {
 			{"the server is away", func() { d.source.SetError(errors.New("away")) }, ""},
 		} {
 			tt.do()
-			time.Sleep(2*lag + 2*followPoll)
+			time.Sleep(2*follow.MaxLag + 2*follow.PollInterval)
 			synctest.Wait()
 			if u := d.begin("ann"); u.Set != "3.5" || u.Revision != 5 {
 				t.Errorf("%s: a unit takes %+v, want 3.5 at revision 5", tt.name, u.Choice)
@@ -209,7 +210,7 @@ func TestWaitsForLists(t *testing.T) {
 			{2, "ann\nbob", ""},
 		} {
 			list(tt.revision, tt.ids)
-			time.Sleep(2*lag + 2*followPoll)
+			time.Sleep(2*follow.MaxLag + 2*follow.PollInterval)
 			synctest.Wait()
 			if u, got := d.begin("bob"), d.told.last.Lines[0].Problem; u.Reason != "entry:friends" || !strings.Contains(got, tt.want) || (tt.want == "") != (got == "") {
 				t.Errorf("list at revision %d with %q: %+v, reported as %q, want %q", tt.revision, tt.ids, u.Choice, got, tt.want)

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/follow"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
@@ -18,8 +18,8 @@ type held struct {
 	text     string
 	lists    map[string]*condition.List // nil value: the list was read but does not exist
 	problems map[string]error           // by data ID
-	older    map[string]time.Time       // by data ID, since when reads return an older document
-	dirty    bool                       // the data that selects sets for new units has changed
+	lag      follow.Lag
+	dirty    bool // the data that selects sets for new units has changed
 }
 
 // wanted returns the data IDs of the documents to read.
@@ -66,61 +66,31 @@ func (h *held) problem() error {
 func (h *held) take(dataID, text string, read bool) {
 	var err error
 	if name, ok := strings.CutPrefix(dataID, sdk.ListPrefix); ok {
-		if err = h.takeList(name, text); h.late(dataID, err, read) {
-			return
-		}
+		err = h.takeList(name, text)
 	} else {
-		var next *Line
-		next, err = succeed(h.name, h.line, h.text, text)
-		if h.late(dataID, err, read) {
-			return
-		}
-		if err == nil && next != h.line {
-			h.line, h.text, h.dirty = next, text, true
-		}
+		err = h.takeLine(text)
 	}
-	if err != nil {
+	if !h.lag.Tolerates(dataID, errors.Is(err, sdk.ErrGoesBack), read) {
 		h.problems[dataID] = err
-	} else {
-		delete(h.problems, dataID)
 	}
 }
 
-// late reports whether a document is outdated and can be ignored. Pushes can arrive late. Reads
-// can also return old documents for a while, if a server lags behind.
-func (h *held) late(dataID string, err error, read bool) bool {
-	if !errors.Is(err, sdk.ErrGoesBack) {
-		delete(h.older, dataID)
-		return false
+func (h *held) takeLine(text string) error {
+	if text == "" && h.line == nil {
+		return ErrNoLine
 	}
-	if h.older[dataID].IsZero() {
-		h.older[dataID] = time.Now()
+	parse := func(text string) (*Line, error) {
+		l, err := Parse(text)
+		if err == nil && l.Name != h.name {
+			err = fmt.Errorf("the document is that of line %q", l.Name)
+		}
+		return l, err
 	}
-	return !read || time.Since(h.older[dataID]) < lag
-}
-
-// succeed returns the line to follow after the document has changed to text.
-func succeed(name string, have *Line, before, text string) (*Line, error) {
-	switch {
-	case text == "" && have == nil:
-		return nil, ErrNoLine
-	case text == "":
-		return nil, fmt.Errorf("%w; keeping revision %d", sdk.ErrGone, have.Revision)
-	case have != nil && text == before:
-		return have, nil
+	next, err := follow.Next(h.line, h.text, text, parse, func(l *Line) int64 { return l.Revision })
+	if err == nil && next != h.line {
+		h.line, h.text, h.dirty = next, text, true
 	}
-	next, err := Parse(text)
-	switch {
-	case err != nil:
-		return nil, err
-	case next.Name != name:
-		return nil, fmt.Errorf("the document is that of line %q", next.Name)
-	case have != nil && next.Revision < have.Revision:
-		return nil, fmt.Errorf("%w: %d after %d", sdk.ErrGoesBack, next.Revision, have.Revision)
-	case have != nil && next.Revision == have.Revision:
-		return nil, fmt.Errorf("%w: %d", sdk.ErrSameRev, next.Revision)
-	}
-	return next, nil
+	return err
 }
 
 func (h *held) takeList(name, text string) error {
@@ -132,17 +102,16 @@ func (h *held) takeList(name, text string) error {
 	if err == nil && l.Name != name {
 		err = fmt.Errorf("the document is that of list %q", l.Name)
 	}
+	if err == nil && have != nil {
+		if l.Revision == have.Revision && l.Equal(have) {
+			return nil
+		}
+		err = follow.CheckRevision(have.Revision, l.Revision)
+	}
 	if err != nil {
 		h.lists[name] = have
 		return fmt.Errorf("list %s: %w", name, err)
 	}
-	switch {
-	case have == nil || l.Revision > have.Revision:
-		h.lists[name], h.dirty = l, true
-	case l.Revision < have.Revision:
-		return fmt.Errorf("list %s: %w: %d after %d", name, sdk.ErrGoesBack, l.Revision, have.Revision)
-	case !l.Equal(have):
-		return fmt.Errorf("list %s: %w: %d", name, sdk.ErrSameRev, l.Revision)
-	}
+	h.lists[name], h.dirty = l, true
 	return nil
 }

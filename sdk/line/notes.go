@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/follow"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -276,7 +277,7 @@ func (f *Follower) publish(ctx context.Context, me *Holder, heir []string) error
 // waits for a random delay first, because many processes share a document.
 func (f *Follower) keepNotes(ctx context.Context) {
 	for {
-		pause.Until(ctx, f.idle, followPoll)
+		pause.Until(ctx, f.idle, follow.PollInterval)
 		if !pause.For(ctx, sdk.RandomDelay(f.client.Rules().Settings().Jitter())) {
 			return
 		}
