@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/barrier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
@@ -218,35 +218,36 @@ func HistoryOf(name string) string { return "line:" + name }
 
 // followed waits until all processes that follow the line have its current document.
 func (l *Lines) followed(ctx context.Context, now *line.Line) error {
-	began, said := time.Now(), ""
-	for {
-		reports, err := l.store.Agents(ctx)
-		holds := behind(followers(now.Name, reports), now)
-		if err != nil {
-			holds = append(holds, store.Hold{Kind: store.Unreadable, Detail: err.Error()})
-		}
-		if len(holds) == 0 {
-			return nil
-		}
-		said = l.waiting(now, "all to follow", holds, said)
-		if l.cfg.rehearsed {
-			return nil
-		}
-		if after := time.Since(began); after >= l.cfg.timeout || !pause.For(ctx, l.cfg.poll) {
-			return held(now, "all to follow", after, holds, context.Cause(ctx))
-		}
+	const what = "all to follow"
+	b := barrier.Barrier[store.Hold]{
+		Limit: l.cfg.timeout, Interval: barrier.Every[store.Hold](l.cfg.poll),
+		Check: func(ctx context.Context) ([]store.Hold, error) {
+			reports, err := l.store.Agents(ctx)
+			holds := behind(followers(now.Name, reports), now)
+			if err != nil {
+				holds = append(holds, store.Hold{Kind: store.Unreadable, Detail: err.Error()})
+			}
+			return holds, nil
+		},
+		Blocked: func(s waitState) error { l.emitWaiting(now, what, s); return nil },
 	}
+	if l.cfg.rehearsed {
+		b.Limit = 0
+	}
+	end, err := b.Wait(ctx)
+	if len(end.Blockers) == 0 || l.cfg.rehearsed {
+		return err
+	}
+	return held(now, what, end.After, end.Blockers, end.Cause)
 }
 
-// waiting emits an event if the blockers of a wait have changed. It returns the text of the last
-// event.
-func (l *Lines) waiting(now *line.Line, what string, holds []store.Hold, said string) string {
-	e := store.Waiting{Channel: "line " + now.Name, Revision: now.Revision, What: what, Holds: holds}
-	if text := e.String(); text != said {
-		l.cfg.tell(e)
-		return text
+type waitState = barrier.State[store.Hold]
+
+// emitWaiting emits an event if the blockers of a wait have changed.
+func (l *Lines) emitWaiting(now *line.Line, what string, s waitState) {
+	if s.Changed {
+		l.cfg.tell(store.Waiting{Channel: "line " + now.Name, Revision: now.Revision, What: what, Holds: s.Blockers})
 	}
-	return said
 }
 
 // HeldError reports a wait that ended without success. It wraps a [*store.WaitError] with the

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/barrier"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
@@ -18,45 +19,48 @@ import (
 // over contains the operator's knowledge about units of processes that have disappeared. The
 // history records it.
 func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration, over Over) (*line.Line, error) {
-	step := retire(set)
-	began, said, quiet := time.Now(), "", "" // quiet: the document for which the last check found no units
+	step, what, began := retire(set), fmt.Sprintf("the last unit on %s to end", set), time.Now()
+	var now, next *line.Line
+	var text, quiet string // quiet: the document for which the previous check found no units
+	b := barrier.Barrier[store.Hold]{
+		Interval: func(waitState) time.Duration { return min(max(l.cfg.poll, time.Since(began)/20), slowPoll) },
+		Check: func(ctx context.Context) (_ []store.Hold, err error) {
+			if now, text, err = l.load(ctx, name); err != nil {
+				return nil, err
+			}
+			all, err := l.Processes(ctx, now)
+			if err != nil {
+				return nil, err
+			}
+			all = slices.DeleteFunc(all, func(p Process) bool { return over.covers(&p, time.Now()) })
+			if next, err = step.apply(now, highest(all), l.store.Sign(step.what+over.String())); err != nil || next == now {
+				return nil, err
+			}
+			return holding(all, now, set), nil
+		},
+		Blocked: func(s waitState) error { quiet = ""; l.emitWaiting(now, what, s); return nil },
+	}
 	for {
-		now, text, err := l.load(ctx, name)
-		if err != nil {
-			return nil, err
-		}
-		all, err := l.Processes(ctx, now)
-		if err != nil {
+		b.Limit = wait - time.Since(began)
+		switch end, err := b.Wait(ctx); {
+		case err != nil || next == now:
 			return now, err
-		}
-		all = slices.DeleteFunc(all, func(p Process) bool { return over.covers(&p, time.Now()) })
-		next, err := step.apply(now, highest(all), l.store.Sign(step.what+over.String()))
-		if err != nil || next == now {
-			return now, err
-		}
-		holds, after, rest := holding(all, now, set), time.Since(began), l.cfg.poll
-		what := fmt.Sprintf("the last unit on %s to end", set)
-		switch {
-		case len(holds) > 0:
-			said, quiet = l.waiting(now, what, holds, said), ""
-			if after >= wait {
-				return now, held(now, what, after, holds, nil)
-			}
-			rest = min(max(rest, after/20), slowPoll)
-		case quiet != text: // a process that has just begun a unit may not have reported it yet
-			quiet = text
-			if rest, err = l.settle(ctx); err != nil {
-				return now, err
-			}
-			l.cfg.tell(store.Settling{Channel: "line " + name, What: "before the second look", For: rest})
-		default:
+		case len(end.Blockers) > 0:
+			return now, held(now, what, time.Since(began), end.Blockers, end.Cause)
+		case quiet == text:
 			if err := l.publish(ctx, next, text); err != nil {
 				return now, err
 			}
 			return next, l.followed(ctx, next)
 		}
-		if !pause.For(ctx, rest) {
-			return now, held(now, what, after, holds, context.Cause(ctx))
+		quiet = text // a process that has just begun a unit may not have reported it yet
+		delay, err := l.settle(ctx)
+		if err != nil {
+			return now, err
+		}
+		l.cfg.tell(store.Settling{Channel: "line " + name, What: "before the second look", For: delay})
+		if !pause.For(ctx, delay) {
+			return now, held(now, what, time.Since(began), nil, context.Cause(ctx))
 		}
 	}
 }

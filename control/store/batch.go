@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/batch"
 	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -96,7 +97,7 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	r.excuseCertified(ctx, look.own)
 	waits, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	err = r.await(waits, "next batch of "+color.String(), r.cfg.timeout, func(ro *roster) []Hold {
+	err = r.await(waits, "next batch of "+color.String(), r.cfg.timeout, func(ro *roster.Roster) []Hold {
 		look.search(ro)
 		if look.final != nil {
 			stop(look.final)
@@ -121,7 +122,7 @@ type batchSearch struct {
 	final error // an error that no further wait can resolve
 }
 
-func (l *batchSearch) search(ro *roster) {
+func (l *batchSearch) search(ro *roster.Roster) {
 	present, _ := ro.Present()
 	present = slices.DeleteFunc(present, func(m *fleet.Member) bool {
 		return m.Report.Leaving || !fleet.OfColor(l.doc.Channel, l.cert.Color)(m.Report.Identity)

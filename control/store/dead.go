@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -32,8 +32,8 @@ func WithAlive(hosts map[string][]string) Option {
 }
 
 // applyDeadOptions records the processes that are dead according to [WithDead] and [WithAlive].
-func (s *Store) applyDeadOptions(ro *roster) {
-	if ro.began == 0 {
+func (s *Store) applyDeadOptions(ro *roster.Roster) {
+	if ro.Began == 0 {
 		return
 	}
 	_, missing := ro.Present()
@@ -42,25 +42,11 @@ func (s *Store) applyDeadOptions(ro *roster) {
 		hosts, named := s.cfg.alive[id.Service]
 		switch {
 		case s.cfg.dead[id.Boot]:
-			ro.declareDead(id.Boot, s.cfg.author, cmp.Or(s.cfg.note, "named as dead by who moves the channel"))
+			ro.DeclareDead(id.Boot, s.cfg.author, cmp.Or(s.cfg.note, "named as dead by who moves the channel"))
 		case named && !hosts[id.Host]:
-			ro.declareDead(id.Boot, s.cfg.author, "its host "+id.Host+" is not among those of the service")
+			ro.DeclareDead(id.Boot, s.cfg.author, "its host "+id.Host+" is not among those of the service")
 		}
 	}
-}
-
-func (r *roster) declareDead(boot, by, reason string) {
-	if _, known := r.dead[boot]; !known {
-		r.dead[boot] = Death{Boot: boot, By: by, At: time.Now().UTC().Truncate(time.Second), Reason: reason}
-	}
-}
-
-// excuseDeclaredDead lets members disappear that were declared dead, or are in dead.
-func (r *roster) excuseDeclaredDead(dead map[string]bool) {
-	r.ExcuseDead(func(boot string) bool {
-		_, declared := r.dead[boot]
-		return declared || dead[boot]
-	})
 }
 
 // Missing returns the missing processes of the channel's release. They have reported in this
@@ -74,7 +60,7 @@ func (s *Store) Missing(ctx context.Context, channel string) ([]sdk.Identity, er
 }
 
 func (r *operation) missing(ctx context.Context) (ids []sdk.Identity, err error) {
-	holds, _ := r.observe(ctx, func(ro *roster) []Hold {
+	holds, _ := r.observe(ctx, func(ro *roster.Roster) []Hold {
 		_, missing := ro.Present()
 		for _, m := range missing {
 			ids = append(ids, m.Report.Identity)
@@ -112,11 +98,11 @@ func (s *Store) DeclareDead(ctx context.Context, channel, reason string, boots .
 			return fmt.Errorf("channel %s: %w: %q; missed are: %s", channel, ErrNotMissing, boot, cmp.Or(strings.Join(names, ", "), "none"))
 		}
 	}
-	r.withRoster(func(ro *roster) {
+	r.roster.With(func(ro *roster.Roster) {
 		for _, boot := range boots {
-			ro.declareDead(boot, s.cfg.author, reason)
+			ro.DeclareDead(boot, s.cfg.author, reason)
 		}
-		ro.excuseDeclaredDead(nil)
+		ro.ExcuseDeclaredDead(nil)
 	})
 	return r.saveRoster(ctx, true)
 }

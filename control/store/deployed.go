@@ -3,16 +3,17 @@ package store
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Blockers of a deployment. See [HoldKind].
 const (
-	Outdated HoldKind = "outdated" // does not report the version that it must have
-	Cold     HoldKind = "cold"     // has not been up for long enough
+	Outdated = HoldKind(fleet.Outdated) // does not report the version that it must have
+	Cold     = HoldKind(fleet.Cold)     // has not been up for long enough
 )
 
 // Deployment has the conditions that the processes of a colour must meet before the colour is
@@ -47,17 +48,23 @@ func (s *Store) WaitDeployed(ctx context.Context, channel string, color sdk.Colo
 	if cert != nil && cert.Drained {
 		r.excuseCertified(ctx, cert.own())
 	}
-	return r.doc, r.await(ctx, "new code on "+color.String(), r.cfg.timeout, func(ro *roster) []Hold {
-		return append(holdsOf(ro.Unconverged(r.doc.followed(), r.need)), r.deploymentBlockers(ro, color, d, cert)...)
+	want := fleet.Deployment{
+		Services: d.Services, Version: d.Version, Like: d.Like, Warm: d.Warm, Old: cert.own(),
+		Shortage: func(service string, count, external int) string {
+			return r.describeShortage(service, color, cert, count, external)
+		},
+	}
+	return r.doc, r.await(ctx, "new code on "+color.String(), r.cfg.timeout, func(ro *roster.Roster) []Hold {
+		return append(r.unconverged(ro), holdsOf(ro.Undeployed(r.doc.Channel, color, want, time.Now()))...)
 	})
 }
 
 // describeShortage describes how many processes of a service are not back, or returns "" if there
-// are enough. guarded is the number of processes that represent external instances. A deployment
+// are enough. external is the number of processes that represent external instances. A deployment
 // does not restart them.
-func (r *operation) describeShortage(service string, color sdk.Color, cert *Certificate, count, guarded int) string {
-	if n := r.need(service, color); count+guarded < n {
-		return fmt.Sprintf("%d of %d processes", count+guarded, n)
+func (r *operation) describeShortage(service string, color sdk.Color, cert *Certificate, count, external int) string {
+	if n := r.need(service, color); count+external < n {
+		return fmt.Sprintf("%d of %d processes", count+external, n)
 	}
 	if cert == nil || r.hasReplicas(service, color) || count >= cert.processes(service) {
 		return ""
@@ -69,7 +76,7 @@ func (r *operation) describeShortage(service string, color sdk.Color, cert *Cert
 // certificate.
 func (r *operation) excuseCertified(ctx context.Context, old map[string]bool) {
 	r.observe(ctx, nil)
-	r.withRoster(func(ro *roster) { ro.Excuse(func(id sdk.Identity) bool { return old[id.Boot] }) })
+	r.roster.With(func(ro *roster.Roster) { ro.Excuse(func(id sdk.Identity) bool { return old[id.Boot] }) })
 }
 
 // own returns the boot ids of the colour's own processes. It returns an empty map if c is nil.
@@ -82,59 +89,4 @@ func (c *Certificate) own() map[string]bool {
 		own[e.Boot] = e.Own
 	}
 	return own
-}
-
-// deploymentBlockers returns the processes and services that block the end of a deployment. cert is
-// the colour's certificate, or nil.
-func (r *operation) deploymentBlockers(ro *roster, color sdk.Color, d Deployment, cert *Certificate) []Hold {
-	old := cert.own()
-	present, _ := ro.Present()
-	versions := sdk.PerColor[map[string]string]{Blue: map[string]string{}, Green: map[string]string{}}
-	count, guarded := map[string]int{}, map[string]int{}
-	var holds []Hold
-	for _, m := range present {
-		id := m.Report.Identity
-		if !r.doc.Has(id.Service) || id.Color == sdk.Neutral {
-			continue
-		}
-		if id.Version == sdk.Guarded { // a deployment does not restart it, and the version of its instances is unknown
-			if id.Color == color {
-				guarded[id.Service]++
-			}
-			continue
-		}
-		first, known := versions.Of(id.Color)[id.Service]
-		if !known {
-			versions.Of(id.Color)[id.Service] = id.Version
-		}
-		if id.Color != color {
-			continue
-		}
-		count[id.Service]++
-		up, renewed := m.Up(time.Now()), slices.Contains(d.Services, id.Service)
-		switch {
-		case renewed && old[id.Boot]:
-			holds = append(holds, holdOf(id, Outdated, "has not been restarted yet"))
-		case d.Version != "" && (renewed || len(d.Services) == 0) && id.Version != d.Version:
-			holds = append(holds, holdOf(id, Outdated, fmt.Sprintf("is %q, not %q", id.Version, d.Version)))
-		case known && id.Version != first:
-			holds = append(holds, holdOf(id, Outdated, fmt.Sprintf("is %q, another process %q", id.Version, first)))
-		case up < d.Warm:
-			holds = append(holds, holdOf(id, Cold, fmt.Sprintf("up for %s of %s", up.Round(time.Second), d.Warm)))
-		}
-	}
-	for _, svc := range r.doc.Services {
-		if detail := r.describeShortage(svc, color, cert, count[svc], guarded[svc]); detail != "" {
-			holds = append(holds, Hold{Kind: Short, Service: svc, Color: color, Detail: detail})
-			continue
-		}
-		is, like := versions.Of(color)[svc], ""
-		if d.Like != sdk.Neutral {
-			like = versions.Of(d.Like)[svc]
-		}
-		if like != "" && is != like {
-			holds = append(holds, Hold{Kind: Outdated, Service: svc, Color: color, Detail: fmt.Sprintf("is %q, %s is %q", is, d.Like, like)})
-		}
-	}
-	return sortHolds(holds)
 }

@@ -44,5 +44,5 @@ func (s *Store) CheckLists(ctx context.Context, ch *sdk.Channel) error { return 
 // Remember adds a document to the history with this name. [Store.History] returns it. A name with
 // a colon cannot be the name of a channel.
 func (s *Store) Remember(ctx context.Context, name string, e Entry) error {
-	return s.addToHistory(ctx, name, e)
+	return s.documents().AddToHistory(ctx, name, documents.Entry(e))
 }

@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
+	"github.com/bluegreen-go/bluegreen/internal/barrier"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -29,12 +30,8 @@ type NotDrainedError struct {
 
 // Error returns the state of the colour and its blockers, one per line.
 func (e *NotDrainedError) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "channel %s: after %s %s is %s: %v", e.Channel, e.After.Round(time.Second), e.Color, e.State, ErrNotDrained)
-	for _, text := range describeHolds(e.Holds, maxHoldsInText) {
-		b.WriteString("\n  " + text)
-	}
-	return b.String()
+	summary := fmt.Sprintf("channel %s: after %s %s is %s: %v", e.Channel, e.After.Round(time.Second), e.Color, e.State, ErrNotDrained)
+	return barrier.ErrorText(summary, nil, e.Holds, maxHoldsInText)
 }
 
 // Unwrap returns [ErrNotDrained].
@@ -94,8 +91,8 @@ func (s *Store) WaitDrained(ctx context.Context, channel string, color sdk.Color
 			told = time.Now()
 			s.emit(Progress{channel, color.String() + " is " + describeStage(doc, color), after, s.cfg.timeout, s.remainingWork(ctx, doc, color)})
 		}
-		if err := pause(ctx, s.cfg.poll); err != nil {
-			return nil, err
+		if !pause.For(ctx, s.cfg.poll) {
+			return nil, context.Cause(ctx)
 		}
 	}
 }
@@ -114,18 +111,10 @@ func describeStage(doc Doc, color sdk.Color) string {
 
 // remainingWork returns the remaining work of a colour, and the processes in an unknown state.
 func (s *Store) remainingWork(ctx context.Context, doc Doc, color sdk.Color) []Hold {
-	ro := newRoster()
-	kept, err := s.rosterOf(ctx, doc)
-	if err != nil {
-		s.emit(Warned{doc.Name, err.Error()})
-	}
-	ro.merge(kept, true)
 	reports, err := s.backend.Agents(ctx)
 	if err != nil {
 		return []Hold{{Kind: Unreadable, Detail: err.Error()}}
 	}
-	ro.Observe(time.Now(), reports)
-	ro.MarkLeaving(s.readGoodbyes(ctx, ro.disappeared(reports)))
-	ro.excuseDeclaredDead(s.cfg.dead)
+	ro := s.currentRoster(ctx, doc, reports)
 	return holdsOf(certificate.Check(ro.Roster, doc.followed(), color, doc.Revision, certificate.Count(ro.Roster, doc.Name, color, anyProcess), s.need))
 }

@@ -3,9 +3,9 @@ package store
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/barrier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -66,15 +66,8 @@ const maxHoldsInText = 12
 
 // Error returns the condition of the wait and its blockers, one per line.
 func (e *WaitError) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "channel %s: waited %s for %s at revision %d", e.Channel, e.After.Round(time.Millisecond), e.What, e.Revision)
-	if e.Cause != nil {
-		fmt.Fprintf(&b, " (%v)", e.Cause)
-	}
-	for _, text := range describeHolds(e.Holds, maxHoldsInText) {
-		b.WriteString("\n  " + text)
-	}
-	return b.String()
+	summary := fmt.Sprintf("channel %s: waited %s for %s at revision %d", e.Channel, e.After.Round(time.Millisecond), e.What, e.Revision)
+	return barrier.ErrorText(summary, e.Cause, e.Holds, maxHoldsInText)
 }
 
 // Unwrap returns the reason why the wait ended, or nil if it exceeded its limit.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/barrier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -179,16 +180,5 @@ func (e Warned) String() string { return fmt.Sprintf("%s: warning: %s", e.Channe
 const maxHoldsInEvent = 4
 
 func summarizeHolds(holds []Hold) string {
-	return strings.Join(describeHolds(holds, maxHoldsInEvent), "; ")
-}
-
-// describeHolds returns a text for each blocker up to the limit, and the number of the others.
-func describeHolds(holds []Hold, limit int) (parts []string) {
-	for i, h := range holds {
-		if i == limit {
-			return append(parts, fmt.Sprintf("and %d more", len(holds)-i))
-		}
-		parts = append(parts, h.String())
-	}
-	return parts
+	return strings.Join(barrier.Describe(holds, maxHoldsInEvent), "; ")
 }

@@ -45,7 +45,7 @@ func (g Gray) Validate() error {
 	if err := ch.Validate(); err != nil {
 		return err
 	}
-	return ch.Review(now())
+	return ch.Review(time.Now())
 }
 
 // ParseGray parses a file with gray rules, as strictly as a channel's document before a publish.
@@ -98,7 +98,7 @@ func (s *Store) checkLists(ctx context.Context, ch *sdk.Channel) error {
 	for _, name := range ch.Lists() {
 		l, err := s.List(ctx, name)
 		lists[name] = l
-		if err == nil && !l.Expires.IsZero() && !now().Before(l.Expires) {
+		if err == nil && !l.Expires.IsZero() && !time.Now().Before(l.Expires) {
 			err = fmt.Errorf("list %s of %s has expired at %s", name, l.Owner, l.Expires.Format(time.RFC3339))
 		}
 		errs = append(errs, err)
@@ -187,7 +187,7 @@ func (s *Store) PutList(ctx context.Context, l *condition.List) (condition.Heade
 
 // lintRules finds rules that are valid but cannot be intended, and lists that do not exist.
 func (s *Store) lintRules(ctx context.Context, where, text string) (findings []Finding) {
-	ch, err := sdk.ReviewChannel(text, now())
+	ch, err := sdk.ReviewChannel(text, time.Now())
 	if ch == nil {
 		return nil // the document cannot be read; another finding reports this
 	}

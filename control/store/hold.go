@@ -24,7 +24,7 @@ const (
 	Busy       = HoldKind(fleet.Busy)          // has work of the colour in flight
 	Started    = HoldKind(certificate.Started) // has started work of the colour since the last check
 	Unreadable = HoldKind("unreadable")        // the process reports could not be read
-	Uncoloured = HoldKind("uncoloured")        // a process of the channel has no colour
+	Uncoloured = HoldKind(fleet.Uncoloured)    // a process of the channel has no colour
 )
 
 // Blockers of a certificate. See [HoldKind].

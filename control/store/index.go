@@ -21,21 +21,6 @@ func (s *Store) Index(ctx context.Context) (*sdk.Index, error) {
 	return documents.ParseIndex(text)
 }
 
-// recordRevision records a channel's revision in the index, and returns the revision of the index.
-func (s *Store) recordRevision(ctx context.Context, channel string, revision int64) (int64, error) {
-	ix, err := s.documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
-		if ix.Channels[channel] >= revision {
-			return false, nil
-		}
-		ix.Channels[channel] = revision
-		return true, nil
-	})
-	if err != nil {
-		return 0, err
-	}
-	return ix.Revision, nil
-}
-
 // claim makes the channel the owner of all its services (rule S3). It claims none if another
 // channel owns one of them.
 func (s *Store) claim(ctx context.Context, ch *sdk.Channel) error {
@@ -237,10 +222,10 @@ func (s *Store) publishChannel(ctx context.Context, ch *sdk.Channel, old, note s
 	event := Published{ch.Name, ch.Revision, strings.TrimSpace(note), ch.State, ch.Share, ch.Stage}
 	s.emit(event)
 	defer s.runHooks(ctx, event)
-	if doc.Index, err = s.recordRevision(ctx, ch.Name, ch.Revision); err != nil {
+	if doc.Index, err = s.documents().RecordRevision(ctx, ch.Name, ch.Revision); err != nil {
 		return doc, fmt.Errorf("channel %s: revision %d is published, but not in the index (repair mends that): %w", ch.Name, ch.Revision, err)
 	}
-	if err := s.addToHistory(ctx, doc.Name, Entry{doc.Revision, doc.Publish.At, doc.Publish.By, doc.Publish.Note, doc.Text}); err != nil {
+	if err := s.Remember(ctx, doc.Name, Entry{doc.Revision, doc.Publish.At, doc.Publish.By, doc.Publish.Note, doc.Text}); err != nil {
 		s.emit(Warned{ch.Name, "not in the history: " + err.Error()})
 	}
 	return doc, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/internal/jitter"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -21,9 +22,9 @@ func (r *operation) adviseJitter(ctx context.Context) (sdk.Duration, error) {
 		return 0, err
 	}
 	writers := 0
-	r.withRoster(func(ro *roster) {
+	r.roster.With(func(ro *roster.Roster) {
 		present, _ := ro.Present()
-		writers = max(len(present), ro.records)
+		writers = max(len(present), ro.Records)
 	})
 	return max(leastJitter, sdk.Duration(AdviseJitter(writers))), nil
 }

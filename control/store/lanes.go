@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/barrier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
@@ -184,24 +185,30 @@ func (s *Store) RemoveLane(ctx context.Context, name string) error {
 
 // awaitLane waits until holds returns false for all processes, within the store's limit.
 func (s *Store) awaitLane(ctx context.Context, name, what string, holds func(*sdk.Report) bool) error {
-	for began := time.Now(); ; {
-		agents, err := s.backend.Agents(ctx)
-		var who []string
-		for i := range agents {
-			if !agents[i].Leaving && holds(&agents[i]) {
-				who = append(who, agents[i].Identity.Service+" on "+agents[i].Identity.Host)
+	var processes []string
+	var unreadable error
+	end, err := barrier.Barrier[Hold]{
+		Limit: s.cfg.timeout, Interval: barrier.Every[Hold](s.cfg.poll),
+		Check: func(ctx context.Context) (blockers []Hold, _ error) {
+			reports, err := s.backend.Agents(ctx)
+			if processes, unreadable = nil, err; err != nil {
+				blockers = append(blockers, Hold{Kind: Unreadable})
 			}
-		}
-		if err == nil && len(who) == 0 {
-			return nil
-		}
-		if time.Since(began) >= s.cfg.timeout {
-			return errors.Join(fmt.Errorf("lane %s: %w after %s: %s: %s", name, ErrLaneHeld, s.cfg.timeout, what, strings.Join(who, ", ")), err)
-		}
-		if err := pause(ctx, s.cfg.poll); err != nil {
-			return errors.Join(fmt.Errorf("lane %s: %s: %s", name, what, strings.Join(who, ", ")), err)
-		}
+			for i := range reports {
+				if id := reports[i].Identity; !reports[i].Leaving && holds(&reports[i]) {
+					blockers, processes = append(blockers, holdOf(id, Busy, "")), append(processes, id.Service+" on "+id.Host)
+				}
+			}
+			return blockers, nil
+		},
+	}.Wait(ctx)
+	switch {
+	case len(end.Blockers) == 0:
+		return err
+	case end.Cause != nil:
+		return errors.Join(fmt.Errorf("lane %s: %s: %s", name, what, strings.Join(processes, ", ")), end.Cause)
 	}
+	return errors.Join(fmt.Errorf("lane %s: %w after %s: %s: %s", name, ErrLaneHeld, s.cfg.timeout, what, strings.Join(processes, ", ")), unreadable)
 }
 
 // conditions is the content of a file with conditions.

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
-
-func now() time.Time { return time.Now() }
 
 func sortProcesses(p []Process) []Process {
 	slices.SortFunc(p, func(a, b Process) int {
@@ -48,7 +48,7 @@ func (f Finding) String() string {
 // LintDocument validates the text of a channel's document with the rules for a publish. It needs
 // no backend.
 func LintDocument(text string) []Finding {
-	if _, err := sdk.ReviewChannel(text, now()); err != nil {
+	if _, err := sdk.ReviewChannel(text, time.Now()); err != nil {
 		return []Finding{{Severity: Problem, Where: "document", Text: err.Error()}}
 	}
 	return nil
@@ -175,7 +175,7 @@ func lintOwners(ix *sdk.Index, docs map[string]Doc) []Finding {
 func lintServices(docs map[string]Doc, reports []sdk.Report) (findings []Finding) {
 	for _, name := range sortedKeys(docs) {
 		if doc := docs[name]; !doc.IsActive() {
-			for _, line := range describeSilentServices(doc.Channel, reports) {
+			for _, line := range fleet.DescribeSilentServices(doc.Channel, reports) {
 				findings = append(findings, Finding{Notice, "channel " + name, line, "if a name is wrong: bluegreen channel set " + name + " --services …"})
 			}
 		}
@@ -185,8 +185,8 @@ func lintServices(docs map[string]Doc, reports []sdk.Report) (findings []Finding
 
 func (s *Store) lintAgents(ctx context.Context, doc Doc, reports []sdk.Report) ([]Finding, error) {
 	var findings []Finding
-	r := newRoster()
-	r.Observe(now(), reports)
+	r := roster.New()
+	r.Observe(time.Now(), reports)
 	if doc.IsActive() {
 		for _, h := range holdsOf(r.Unconverged(doc.followed(), s.need)) {
 			severity := Notice

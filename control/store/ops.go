@@ -5,11 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -28,7 +29,7 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 	}
 	if !r.doc.IsActive() {
 		r.observe(ctx, nil)
-		r.withRoster(func(ro *roster) { ro.beginRelease(r.doc.Revision + 1) })
+		r.roster.With(func(ro *roster.Roster) { ro.BeginRelease(r.doc.Revision + 1) })
 		if err := r.refuseUncoloured(); err != nil {
 			return r.doc, err
 		}
@@ -78,7 +79,7 @@ func (s *Store) Open(ctx context.Context, channel string, color sdk.Color) (Doc,
 	}
 	if r.doc.Stage.Of(color) == sdk.Out {
 		r.observe(ctx, nil)
-		r.withRoster(func(ro *roster) { ro.Expect(fleet.OfColor(r.doc.Channel, color)) })
+		r.roster.With(func(ro *roster.Roster) { ro.Expect(fleet.OfColor(r.doc.Channel, color)) })
 		if err := r.refuseUncoloured(); err != nil {
 			return r.doc, err
 		}
@@ -299,7 +300,7 @@ func (r *operation) reloadDocument(ctx context.Context) error {
 	if doc.Publish.By != r.cfg.author || doc.Share != r.doc.Share || doc.Stage != r.doc.Stage || doc.State != r.doc.State {
 		return fmt.Errorf("channel %s: revision %d by %s came in between: %w", doc.Name, doc.Revision, doc.Publish.By, sdk.ErrConflict)
 	}
-	if doc.Index, err = r.recordRevision(ctx, doc.Name, doc.Revision); err != nil {
+	if doc.Index, err = r.documents().RecordRevision(ctx, doc.Name, doc.Revision); err != nil {
 		return err
 	}
 	r.doc = doc
@@ -356,43 +357,7 @@ func (r *operation) balance(ctx context.Context) error {
 	return r.awaitConverged(ctx)
 }
 
-// refuseMixedVersions returns an error if processes of a service report different versions: after
-// the release, requests use both colours.
-func (r *operation) refuseMixedVersions() error {
-	var mixed []string
-	r.withRoster(func(ro *roster) {
-		present, _ := ro.Present()
-		for _, svc := range r.doc.Services {
-			versions := map[string]bool{}
-			for _, m := range present {
-				if id := m.Report.Identity; id.Service == svc && id.Color != sdk.Neutral {
-					versions[id.Version] = true
-				}
-			}
-			if len(versions) > 1 {
-				mixed = append(mixed, svc+" ("+strings.Join(sortedKeys(versions), ", ")+")")
-			}
-		}
-	})
-	if len(mixed) == 0 {
-		return nil
-	}
-	text := "different versions run side by side: " + strings.Join(mixed, "; ")
-	if !r.cfg.allowMixedVersions {
-		return refuse(Order, r.doc.Channel, "%s", text)
-	}
-	r.emit(Warned{r.doc.Name, text})
-	return nil
-}
-
-func sortedKeys[V any](m map[string]V) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // WaitConverged waits until every expected process follows the channel's current document. A
 // limit of 0 stands for the limit of [WithTimeout].

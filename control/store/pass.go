@@ -69,7 +69,7 @@ func (s *Store) Admit(ctx context.Context, channel string, g sdk.Guest, key stri
 		return Doc{}, err
 	}
 	g.By = s.cfg.author
-	next, err := Admit(r.doc.Channel, g, key, messages, now())
+	next, err := Admit(r.doc.Channel, g, key, messages, time.Now())
 	if err != nil {
 		return r.doc, err
 	}

@@ -2,34 +2,14 @@ package store
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
-	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
-
-// describeSilentServices returns lines of text about the services of the channel from which no
-// process reports. A line suggests the most similar name that a process reports. All services
-// without a similar name share one line.
-func describeSilentServices(ch *sdk.Channel, reports []sdk.Report) (lines []string) {
-	others, absent := fleet.CompareServices(ch, reports)
-	var plain []string
-	for _, s := range absent {
-		if meant := value.Meant(s, others...); meant != "" {
-			lines = append(lines, fmt.Sprintf("no process reports as service %s%s", s, meant))
-		} else {
-			plain = append(plain, s)
-		}
-	}
-	if len(plain) > 0 {
-		lines = append(lines, "no process reports as service "+value.Or(plain...))
-	}
-	return lines
-}
 
 // warnSilentServices emits warnings for services of the channel from which no process reports. This
 // is not an error, because the processes may start later. It emits none if there are no processes
@@ -43,7 +23,7 @@ func (s *Store) warnSilentServices(ctx context.Context, doc Doc) {
 	if len(reports) == 0 {
 		return
 	}
-	for _, line := range describeSilentServices(doc.Channel, reports) {
+	for _, line := range fleet.DescribeSilentServices(doc.Channel, reports) {
 		s.emit(Warned{doc.Name, line})
 	}
 }
@@ -52,7 +32,7 @@ func (s *Store) warnSilentServices(ctx context.Context, doc Doc) {
 // first publish of a release, because no process could follow rules for a service without
 // processes.
 func (r *operation) awaitProcesses(ctx context.Context) error {
-	return r.awaitBeforePublish(ctx, "processes of both colours of each service, before anything is published", func(ro *roster) []Hold {
+	return r.awaitBeforePublish(ctx, "processes of both colours of each service, before anything is published", func(ro *roster.Roster) []Hold {
 		holds := r.registryBlockers(ro)
 		if !r.cfg.force { // with force, the wait after the publish reports these blockers and ignores them
 			holds = append(holds, holdsOf(ro.TooFew(r.doc.Channel, r.need))...)
@@ -83,7 +63,7 @@ func (r *operation) skipUnusedServices(ctx context.Context) {
 	if holds, _ := r.observe(ctx, nil); len(holds) > 0 {
 		return // the reports cannot be read
 	}
-	r.withRoster(func(ro *roster) {
+	r.roster.With(func(ro *roster.Roster) {
 		present, missing := ro.Present()
 		reports := make([]sdk.Report, 0, len(present)+len(missing))
 		for _, m := range append(present, missing...) {

@@ -89,16 +89,7 @@ func (s *Store) StatusWith(ctx context.Context, channel string, reports []sdk.Re
 		}
 		st.Processes = append(st.Processes, process(doc, rep))
 	}
-	fresh := newRoster()
-	kept, err := s.rosterOf(ctx, doc)
-	if err != nil {
-		s.emit(Warned{channel, err.Error()})
-	}
-	fresh.merge(kept, true)
-	fresh.Observe(now(), reports)
-	fresh.MarkLeaving(s.readGoodbyes(ctx, fresh.disappeared(reports)))
-	fresh.excuseDeclaredDead(s.cfg.dead)
-	st.Holds = holdsOf(fresh.Unconverged(doc.followed(), s.need))
+	st.Holds = holdsOf(s.currentRoster(ctx, doc, reports).Unconverged(doc.followed(), s.need))
 	st.Processes = sortProcesses(st.Processes)
 	for _, c := range sdk.Colors {
 		cert, err := s.checkCertificate(ctx, doc, c, reports)

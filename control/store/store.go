@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -27,10 +28,9 @@ type Store struct {
 
 type shared struct {
 	documents documents.State
-	mu        sync.Mutex // guards the fields below
-	rosters   map[string]*roster
-	// goodbyes has the processes that do not report any more, by boot id.
-	goodbyes map[string]goodbye
+	goodbyes  roster.Goodbyes
+	mu        sync.Mutex // guards rosters
+	rosters   map[string]*roster.Roster
 }
 
 type config struct {
@@ -175,7 +175,7 @@ func WithDecidedOn(revision int64) Option {
 
 // New returns a store over a backend.
 func New(backend Backend, opts ...Option) *Store {
-	s := &Store{backend: backend, shared: &shared{rosters: map[string]*roster{}, goodbyes: map[string]goodbye{}}, cfg: config{
+	s := &Store{backend: backend, shared: &shared{rosters: map[string]*roster.Roster{}}, cfg: config{
 		author: DefaultAuthor(), poll: 500 * time.Millisecond, settle: DefaultClientTimeout + time.Second, quiet: DefaultQuiet,
 		abort: DefaultAbortLimit, timeout: DefaultTimeout, retryFor: 30 * time.Second,
 	}}
@@ -269,19 +269,4 @@ func (s *Store) publishInfo(note string) sdk.PublishInfo {
 	var nonce [6]byte
 	_, _ = rand.Read(nonce[:]) // never fails since Go 1.24
 	return sdk.PublishInfo{By: s.cfg.author, At: time.Now().UTC().Truncate(time.Second), Note: note, Nonce: hex.EncodeToString(nonce[:])}
-}
-
-// pause waits for d, or until the context ends. It returns the cause of the context's end.
-func pause(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return context.Cause(ctx)
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-t.C:
-		return nil
-	}
 }

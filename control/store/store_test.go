@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"gopkg.in/yaml.v3"
+
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -115,18 +117,15 @@ func TestHistoryIsBounded(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			h, err := readHistory("checkout", "")
+			var old []Entry
+			for i := range min(MaxHistory, sdk.MaxDocument/len(r.doc.Text)) {
+				old = append(old, Entry{Revision: int64(i - MaxHistory), Document: fmt.Sprint(i, r.doc.Text)})
+			}
+			full, err := yaml.Marshal(map[string]any{"entries": old})
 			if err != nil {
 				t.Fatal(err)
 			}
-			for i := range MaxHistory {
-				h.Entries = append(h.Entries, Entry{Revision: int64(i - MaxHistory), Document: fmt.Sprint(i, r.doc.Text)})
-			}
-			full, err := renderHistory(h)
-			if err != nil {
-				t.Fatal(err)
-			}
-			memory.Put(HistoryPrefix+"checkout", full)
+			memory.Put(HistoryPrefix+"checkout", string(full))
 			for range 3 {
 				next, err := Probe(r.doc.Channel)
 				if err := r.publish(t.Context(), next, err, "probe"); err != nil {

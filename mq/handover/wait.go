@@ -1,13 +1,13 @@
 package handover
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/barrier"
 )
 
 // HeldError is returned by a step that waited until its timeout. It contains the blockers.
@@ -23,52 +23,38 @@ const mostHolds = 20
 
 // Error implements error.
 func (e *HeldError) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "waited %s for %s", e.After.Round(time.Millisecond), e.What)
-	if e.Cause != nil {
-		fmt.Fprintf(&b, " (%v)", e.Cause)
-	}
-	for i, h := range e.Holds {
-		if i == mostHolds {
-			fmt.Fprintf(&b, "\n  and %d more", len(e.Holds)-i)
-			break
-		}
-		b.WriteString("\n  " + h.String())
-	}
-	return b.String()
+	return barrier.ErrorText(fmt.Sprintf("waited %s for %s", e.After.Round(time.Millisecond), e.What), e.Cause, e.Holds, mostHolds)
 }
 
 // Unwrap returns the cause.
 func (e *HeldError) Unwrap() error { return e.Cause }
 
-// await calls look until it returns no blockers. It tolerates errors of look until the timeout,
+// await calls check until it returns no blockers. It tolerates errors of check until the timeout,
 // because Nacos or a broker may become available again.
-func (h *Handover) await(ctx context.Context, what string, look func(context.Context) ([]Hold, error)) error {
-	began := time.Now()
-	limit, cancel := context.WithTimeout(ctx, h.cfg.timeout)
+func (h *Handover) await(ctx context.Context, what string, check func(context.Context) ([]Hold, error)) error {
+	limited, cancel := context.WithTimeout(ctx, h.cfg.timeout)
 	defer cancel()
-	var holds []Hold
-	for {
-		now, err := look(limit)
-		if err == nil {
-			holds = now
-			if len(holds) == 0 {
-				return nil
+	last := Waiting{What: what} // keeps the blockers of the last successful check
+	b := barrier.Barrier[Hold]{
+		Limit: h.cfg.timeout, Interval: barrier.Every[Hold](h.cfg.poll),
+		Check: func(ctx context.Context) ([]Hold, error) {
+			holds, err := check(ctx)
+			if last.Err = err; err != nil && !isFinal(err) {
+				return []Hold{{Detail: err.Error()}}, nil
 			}
-		} else if isFinal(err) {
-			return err
-		}
-		h.cfg.tell(Waiting{What: what, Holds: holds, Err: err})
-		if h.cfg.rehearsed {
-			return nil
-		}
-		if !pause.For(limit, h.cfg.poll) {
-			if ctx.Err() != nil {
-				err = context.Cause(ctx)
-			}
-			return &HeldError{What: what, After: time.Since(began), Holds: holds, Cause: err}
-		}
+			last.Holds = holds
+			return holds, err
+		},
+		Blocked: func(barrier.State[Hold]) error { h.cfg.tell(last); return nil },
 	}
+	if h.cfg.rehearsed {
+		b.Limit = 0
+	}
+	end, err := b.Wait(limited)
+	if err != nil || len(end.Blockers) == 0 || h.cfg.rehearsed {
+		return err
+	}
+	return &HeldError{What: what, After: end.After, Holds: last.Holds, Cause: cmp.Or(context.Cause(ctx), last.Err)}
 }
 
 // askers is the maximum number of subscriptions that are read from the brokers at the same time.

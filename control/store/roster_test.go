@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -229,52 +230,6 @@ func TestRosterWrites(t *testing.T) {
 	})
 }
 
-// If a roster is too large, the channel's own processes are kept.
-func TestRosterIsBounded(t *testing.T) {
-	d := &Roster{APIVersion: sdk.APIVersion, Channel: "checkout", Revision: 1, Began: 1, Processes: map[string][]Rostered{}}
-	for i := range 5000 {
-		p := Rostered{Boot: fmt.Sprintf("%012x", i), Host: fmt.Sprintf("pod-of-some-service-%d", i), PID: 1, Start: time.Unix(int64(i), 0).UTC()}
-		key := "caller/neutral"
-		if i%10 == 0 {
-			key = "order/blue"
-		}
-		d.Processes[key] = append(d.Processes[key], p)
-	}
-	text, err := d.render(func(s string) bool { return s == "order" }, sdk.MaxDocument)
-	if err != nil || len(text) > sdk.MaxDocument || len(text) < sdk.MaxDocument*3/4 {
-		t.Fatalf("got %d bytes, %v, want most of %d", len(text), err, sdk.MaxDocument)
-	}
-	back, err := readRoster("checkout", text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	callers := len(back.Processes["caller/neutral"])
-	if len(back.Processes["order/blue"]) != 500 || callers == 0 || back.Unkept != 4500-callers {
-		t.Errorf("got %d own, %d callers, %d unkept", len(back.Processes["order/blue"]), callers, back.Unkept)
-	}
-}
-
-func TestRosterIsStrict(t *testing.T) {
-	good := "apiVersion: bluegreen/v1\nchannel: checkout\nrevision: 1\nbegan: 2\nprocesses:\n  order/blue:\n    - {boot: a, host: h, pid: 1}\n"
-	if _, err := readRoster("checkout", good); err != nil {
-		t.Fatal(err)
-	}
-	for _, tt := range []struct{ old, bad, want string }{
-		{"bluegreen/v1", "v2", "apiVersion"},
-		{"order/blue", "order", "service/colour"},
-		{"order/blue", "order/red", "red"},
-		{"boot: a, ", "", "boot id"},
-		{"began: 2", "began: 0", "positive"},
-		{"pid: 1", "pdi: 1", "pdi"},
-		{"channel: checkout", "channel: billing", "billing"},
-		{"processes:", "dead: [{boot: a}]\nprocesses:", "reason"},
-	} {
-		if _, err := readRoster("checkout", strings.Replace(good, tt.old, tt.bad, 1)); err == nil || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s: got %v, want %q in it", tt.bad, err, tt.want)
-		}
-	}
-}
-
 // Controllers that write the roster at the same time do not lose a process.
 func TestRosterIsShared(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *testCluster) {
@@ -301,5 +256,28 @@ func TestRosterIsShared(t *testing.T) {
 		if ids, err := w.another().Missing(w.ctx, "checkout"); err != nil || len(ids) != len(boots) {
 			t.Errorf("missing %v, %v, want %v", ids, err, boots)
 		}
+	})
+}
+
+// The public form of a roster has the content and the validation of the stored document.
+func TestPublicRosterMatchesDocument(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
+		gateway := w.active()
+		w.lose(gateway)
+		if err := w.store.DeclareDead(w.ctx, "checkout", "node is off", gateway); err != nil {
+			t.Fatal(err)
+		}
+		text, want := w.text(RosterPrefix+"checkout"), &Roster{}
+		if err := sdk.ReadStrict(text, want); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := w.store.Roster(w.ctx, "checkout"); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("got %+v, %v, want %+v", got, err, want)
+		}
+		if got, err := sdk.Render(want); err != nil || got != text {
+			t.Errorf("got %q, %v, want %q", got, err, text)
+		}
+		want.Dead[0].By, want.Processes["order/blue"][0].Boot = "", ""
+		_ = mustFail[*sdk.FieldError](t, want.Validate(), "dead[0]", "no boot id")
 	})
 }

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
+	"github.com/bluegreen-go/bluegreen/internal/barrier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -58,13 +61,13 @@ func (r *operation) readRegistry(ctx context.Context) error {
 			}
 		}
 	}
-	r.withRoster(func(ro *roster) {
+	r.roster.With(func(ro *roster.Roster) {
 		count := map[string]int{}
 		for key, list := range hosts {
 			count[key] = len(list)
 		}
 		ro.SetInstances(count)
-		ro.records = records
+		ro.Records = records
 	})
 	return nil
 }
@@ -79,38 +82,31 @@ func (r *operation) awaitAllReport(ctx context.Context) error {
 
 // awaitBeforePublish waits for a condition that must be true before the first publish. It reads the
 // process reports and the registry, if there is one.
-func (r *operation) awaitBeforePublish(ctx context.Context, what string, cond func(*roster) []Hold) error {
-	for began, said := time.Now(), ""; ; {
-		if err := r.readRegistry(ctx); err != nil {
-			return err
-		}
-		holds, _ := r.observe(ctx, cond)
-		if len(holds) == 0 {
-			return nil
-		}
-		if text := holdText(holds); text != said {
-			said, r.progressAt = text, time.Now()
-			r.emit(Waiting{r.doc.Name, r.doc.Revision, what, holds})
-		}
-		r.emitProgress(what, began, r.cfg.timeout, holds)
-		after := time.Since(began)
-		switch {
-		case after < r.cfg.timeout:
-		case r.cfg.force:
-			r.forcedWaits = append(r.forcedWaits, what+": "+summarizeHolds(holds))
-			return nil
-		default:
-			return &WaitError{Channel: r.doc.Name, What: what, Revision: r.doc.Revision, After: after, Holds: holds}
-		}
-		if err := pause(ctx, registryReadInterval); err != nil {
-			return err
-		}
+func (r *operation) awaitBeforePublish(ctx context.Context, what string, cond func(*roster.Roster) []Hold) error {
+	end, err := barrier.Barrier[Hold]{
+		Limit: r.cfg.timeout, Interval: barrier.Every[Hold](registryReadInterval),
+		Check: func(ctx context.Context) ([]Hold, error) {
+			if err := r.readRegistry(ctx); err != nil {
+				return nil, err
+			}
+			holds, _ := r.observe(ctx, cond)
+			return holds, nil
+		},
+		Blocked: func(s waitState) error { r.emitWaiting(what, r.cfg.timeout, s); return nil },
+	}.Wait(ctx)
+	if err = cmp.Or(err, end.Cause); err != nil || len(end.Blockers) == 0 {
+		return err
 	}
+	if !r.cfg.force {
+		return r.waitError(what, end)
+	}
+	r.forcedWaits = append(r.forcedWaits, what+": "+summarizeHolds(end.Blockers))
+	return nil
 }
 
 // registryBlockers returns the instances without a process that reports, for the colours that are
 // in. It also returns processes that report but have no instance in the registry.
-func (r *operation) registryBlockers(ro *roster) []Hold {
+func (r *operation) registryBlockers(ro *roster.Roster) []Hold {
 	blockers := certificate.WithoutInstances(ro.Roster, r.doc.Channel)
 	for _, c := range sdk.Colors {
 		if fleet.Serves(r.doc.Channel, c) {

@@ -1,0 +1,85 @@
+package documents
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Name and length of a history.
+const (
+	HistoryPrefix = "bluegreen.history."
+	MaxHistory    = 50
+)
+
+// maxHistoryBytes limits the size of a history, so that the backend accepts it.
+const maxHistoryBytes = sdk.MaxDocument - 4<<10
+
+// Entry is one document of a history.
+type Entry struct {
+	Revision int64     `yaml:"revision"`
+	At       time.Time `yaml:"at"`
+	By       string    `yaml:"by"`
+	Note     string    `yaml:"note,omitempty"`
+	Document string    `yaml:"document"`
+}
+
+type history struct {
+	APIVersion string  `yaml:"apiVersion"`
+	Channel    string  `yaml:"channel"`
+	Entries    []Entry `yaml:"entries"` // by revision
+}
+
+// History returns the last documents of the channel, oldest first.
+func (c Client) History(ctx context.Context, channel string) ([]Entry, error) {
+	text, err := c.Load(ctx, HistoryPrefix+channel)
+	if err != nil {
+		return nil, fmt.Errorf("history of %s: %w", channel, err)
+	}
+	h, err := readHistory(channel, text)
+	return h.Entries, err
+}
+
+func readHistory(channel, text string) (history, error) {
+	h := history{APIVersion: sdk.APIVersion, Channel: channel}
+	if err := yaml.Unmarshal([]byte(text), &h); err != nil {
+		return h, fmt.Errorf("history of %s: %w", channel, err)
+	}
+	return h, nil
+}
+
+// AddToHistory appends a document to the history.
+func (c Client) AddToHistory(ctx context.Context, name string, entry Entry) error {
+	return c.Edit(ctx, HistoryPrefix+name, func(text string) (string, error) {
+		h, err := readHistory(name, text)
+		if err != nil {
+			return "", err
+		}
+		if slices.ContainsFunc(h.Entries, func(e Entry) bool { return e.Document == entry.Document }) {
+			return text, nil
+		}
+		h.Entries = append(h.Entries, entry)
+		slices.SortStableFunc(h.Entries, func(a, b Entry) int { return cmp.Compare(a.Revision, b.Revision) })
+		h.Entries = h.Entries[max(0, len(h.Entries)-MaxHistory):]
+		return renderHistory(h)
+	})
+}
+
+// renderHistory removes the oldest entries until the history fits.
+func renderHistory(h history) (string, error) {
+	for {
+		text, err := sdk.Render(h)
+		tooLong := len(text) > maxHistoryBytes || errors.Is(err, sdk.ErrTooLarge)
+		if !tooLong || len(h.Entries) <= 1 {
+			return text, err
+		}
+		h.Entries = h.Entries[1:]
+	}
+}

@@ -1,0 +1,79 @@
+package fleet
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Blockers of a deployment.
+const (
+	Outdated Kind = "outdated" // does not report the version that it must have
+	Cold     Kind = "cold"     // has not been up for long enough
+)
+
+// Deployment has the conditions for the end of a deployment. See store.Deployment.
+type Deployment struct {
+	Services []string
+	Version  string
+	Like     sdk.Color
+	Warm     time.Duration
+	Old      map[string]bool // boot ids of the processes from before the deployment
+	// Shortage describes the missing processes of a service, or returns "" if there are enough.
+	Shortage func(service string, count, external int) string
+}
+
+// Undeployed returns the processes and services that block the end of a deployment to the colour.
+func (r *Roster) Undeployed(ch *sdk.Channel, color sdk.Color, d Deployment, now time.Time) []Blocker {
+	present, _ := r.Present()
+	versions := sdk.PerColor[map[string]string]{Blue: map[string]string{}, Green: map[string]string{}}
+	count, external := map[string]int{}, map[string]int{}
+	var blockers []Blocker
+	for _, m := range present {
+		id := m.Report.Identity
+		if !ch.Has(id.Service) || id.Color == sdk.Neutral {
+			continue
+		}
+		if id.Version == sdk.Guarded { // a deployment does not restart it, and the version of its instances is unknown
+			if id.Color == color {
+				external[id.Service]++
+			}
+			continue
+		}
+		first, known := versions.Of(id.Color)[id.Service]
+		if !known {
+			versions.Of(id.Color)[id.Service] = id.Version
+		}
+		if id.Color != color {
+			continue
+		}
+		count[id.Service]++
+		up, renewed := m.Up(now), slices.Contains(d.Services, id.Service)
+		switch {
+		case renewed && d.Old[id.Boot]:
+			blockers = append(blockers, Blocker{Outdated, id, "has not been restarted yet"})
+		case d.Version != "" && (renewed || len(d.Services) == 0) && id.Version != d.Version:
+			blockers = append(blockers, Blocker{Outdated, id, fmt.Sprintf("is %q, not %q", id.Version, d.Version)})
+		case known && id.Version != first:
+			blockers = append(blockers, Blocker{Outdated, id, fmt.Sprintf("is %q, another process %q", id.Version, first)})
+		case up < d.Warm:
+			blockers = append(blockers, Blocker{Cold, id, fmt.Sprintf("up for %s of %s", up.Round(time.Second), d.Warm)})
+		}
+	}
+	for _, svc := range ch.Services {
+		if detail := d.Shortage(svc, count[svc], external[svc]); detail != "" {
+			blockers = append(blockers, Blocker{Short, sdk.Identity{Service: svc, Color: color}, detail})
+			continue
+		}
+		is, like := versions.Of(color)[svc], ""
+		if d.Like != sdk.Neutral {
+			like = versions.Of(d.Like)[svc]
+		}
+		if like != "" && is != like {
+			blockers = append(blockers, Blocker{Outdated, sdk.Identity{Service: svc, Color: color}, fmt.Sprintf("is %q, %s is %q", is, d.Like, like)})
+		}
+	}
+	return blockers
+}

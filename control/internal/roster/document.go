@@ -1,0 +1,207 @@
+package roster
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Prefix + channel is the data ID of a stored roster.
+const Prefix = "bluegreen.roster."
+
+// Document is a stored roster. store.Roster documents its fields.
+type Document struct {
+	APIVersion string               `yaml:"apiVersion"`
+	Channel    string               `yaml:"channel"`
+	Revision   int64                `yaml:"revision"`
+	Began      int64                `yaml:"began"`
+	Processes  map[string][]Process `yaml:"processes"`
+	Dead       []Death              `yaml:"dead,omitempty"`
+	Unkept     int                  `yaml:"unkept,omitempty"`
+}
+
+// Process is one process of a [Document].
+type Process struct {
+	Boot    string    `yaml:"boot"`
+	Host    string    `yaml:"host,omitempty"`
+	PID     int       `yaml:"pid,omitempty"`
+	Start   time.Time `yaml:"start,omitempty"`
+	Excused bool      `yaml:"excused,omitempty"`
+}
+
+// Death records that a missing process does not run any more.
+type Death struct {
+	Boot   string    `yaml:"boot"`
+	By     string    `yaml:"by"`
+	At     time.Time `yaml:"at"`
+	Reason string    `yaml:"reason"`
+}
+
+// MarshalYAML writes a process on one line. It builds the node itself, because a roster may have
+// thousands of processes and [yaml.Node.Encode] writes and parses the text of each.
+func (p Process) MarshalYAML() (any, error) {
+	n := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
+	add := func(field, tag, value string) {
+		n.Content = append(n.Content,
+			&yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: field},
+			&yaml.Node{Kind: yaml.ScalarNode, Tag: tag, Value: value})
+	}
+	add("boot", "!!str", p.Boot)
+	if p.Host != "" {
+		add("host", "!!str", p.Host)
+	}
+	if p.PID != 0 {
+		add("pid", "!!int", strconv.Itoa(p.PID))
+	}
+	if !p.Start.IsZero() {
+		add("start", "!!timestamp", p.Start.Format(time.RFC3339Nano))
+	}
+	if p.Excused {
+		add("excused", "!!bool", "true")
+	}
+	return n, nil
+}
+
+func (p Process) equal(q Process) bool {
+	start := p.Start.Equal(q.Start)
+	p.Start, q.Start = time.Time{}, time.Time{}
+	return start && p == q
+}
+
+// Validate returns all errors in the roster. [sdk.ReadStrict] calls it.
+func (d *Document) Validate() error {
+	var errs []error
+	bad := func(field, format string, args ...any) {
+		errs = append(errs, &sdk.FieldError{Field: field, Err: fmt.Errorf(format, args...)})
+	}
+	if d.APIVersion != sdk.APIVersion {
+		bad("apiVersion", "%q: want %s", d.APIVersion, sdk.APIVersion)
+	}
+	if d.Channel == "" {
+		bad("channel", "is missing: want the channel's name")
+	}
+	if d.Revision < 1 || d.Began < 1 {
+		bad("revision", "%d, began %d: want positive numbers", d.Revision, d.Began)
+	}
+	for key, list := range d.Processes {
+		if _, _, err := splitKey(key); err != nil {
+			bad("processes", "%q: %v", key, err)
+		}
+		for _, p := range list {
+			if p.Boot == "" {
+				bad("processes", "%s: a process has no boot id", key)
+			}
+		}
+	}
+	for i, death := range d.Dead {
+		if death.Boot == "" || death.By == "" || death.Reason == "" {
+			bad(fmt.Sprintf("dead[%d]", i), "want boot, by and reason")
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// splitKey parses service/colour.
+func splitKey(key string) (service string, color sdk.Color, err error) {
+	i := strings.LastIndexByte(key, '/')
+	if i < 1 {
+		return "", 0, errors.New("want service/colour")
+	}
+	if key[i+1:] == sdk.Neutral.String() {
+		return key[:i], sdk.Neutral, nil
+	}
+	color, err = sdk.ParseColor(key[i+1:])
+	return key[:i], color, err
+}
+
+// Load returns the stored roster of the channel's release, or nil if there is none.
+func Load(ctx context.Context, docs documents.Client, ch *sdk.Channel) (*Document, error) {
+	if !ch.IsActive() {
+		return nil, nil
+	}
+	text, err := docs.Load(ctx, Prefix+ch.Name)
+	if err != nil {
+		return nil, fmt.Errorf("roster of %s: %w", ch.Name, err)
+	}
+	kept, err := parse(ch.Name, text)
+	if err != nil || kept == nil || kept.Began > ch.Revision {
+		return nil, err // the roster of a release that was never published
+	}
+	return kept, nil
+}
+
+func parse(channel, text string) (*Document, error) {
+	if text == "" {
+		return nil, nil
+	}
+	d := &Document{}
+	if err := sdk.ReadStrict(text, d); err != nil {
+		return nil, fmt.Errorf("roster of %s: %w", channel, err)
+	}
+	if d.Channel != channel {
+		return nil, fmt.Errorf("roster of %s: %w: %q", channel, sdk.ErrWrongName, d.Channel)
+	}
+	return d, nil
+}
+
+// render returns the text of the roster. If the text is too long, render first removes processes
+// outside the channel, because a certificate is about the channel's own ones.
+func (d *Document) render(own func(service string) bool, limit int) (string, error) {
+	shortened := *d
+	shortened.Processes = maps.Clone(d.Processes)
+	d = &shortened
+	for {
+		var b bytes.Buffer
+		enc := yaml.NewEncoder(&b)
+		enc.SetIndent(2)
+		if err := enc.Encode(d); err != nil {
+			return "", err
+		}
+		if b.Len() <= limit || len(d.Processes) == 0 {
+			return b.String(), nil
+		}
+		d.drop(own, b.Len()-limit)
+	}
+}
+
+// drop removes at least one process, and about as many as the excess of bytes requires.
+func (d *Document) drop(own func(service string) bool, bytes int) {
+	const line = 120 // approximate size of one process
+	keys := slices.Sorted(maps.Keys(d.Processes))
+	slices.SortStableFunc(keys, func(a, b string) int {
+		rank := func(key string) int {
+			if service, _, err := splitKey(key); err == nil && own(service) {
+				return 1
+			}
+			return 0
+		}
+		return rank(a) - rank(b)
+	})
+	list := d.Processes[keys[0]]
+	n := min(len(list), bytes/line+1)
+	d.Unkept += n
+	if d.Processes[keys[0]] = list[:len(list)-n]; n == len(list) {
+		delete(d.Processes, keys[0])
+	}
+}
+
+// equal reports whether two rosters have the same content. It ignores their revisions.
+func (d *Document) equal(e *Document) bool {
+	sameList := func(a, b []Process) bool { return slices.EqualFunc(a, b, Process.equal) }
+	sameDeath := func(a, b Death) bool {
+		return a.Boot == b.Boot && a.By == b.By && a.Reason == b.Reason && a.At.Equal(b.At)
+	}
+	return d.APIVersion == e.APIVersion && d.Channel == e.Channel && d.Began == e.Began && d.Unkept == e.Unkept &&
+		maps.EqualFunc(d.Processes, e.Processes, sameList) && slices.EqualFunc(d.Dead, e.Dead, sameDeath)
+}

@@ -1,0 +1,181 @@
+// Package roster stores the expected processes of a release in the backend. A controller that
+// starts later then knows which processes have disappeared, ended in good order, or were declared
+// dead.
+package roster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// saveInterval is the shortest interval between two writes of a roster during a wait. The
+// next write includes all changes since the last one.
+const saveInterval = 5 * time.Second
+
+// Roster has the processes of a channel's release, and the state of its stored document. Users that
+// share it access it inside [Roster.With]; only [Roster.Save] and SaveFailed do not need that.
+type Roster struct {
+	*fleet.Roster
+	Began      int64       // revision of the channel at which the release began; 0: no release is known
+	Records    int         // instances of the channel's services at the last read of the registry
+	SaveFailed atomic.Bool // lets users warn only once about a series of failures
+
+	mu       sync.Mutex
+	dead     map[string]Death // by boot id
+	revision int64            // of the stored roster
+	saved    *Document        // the roster that was stored or read last
+	savedAt  time.Time        // when saved was stored
+}
+
+// New returns an empty roster.
+func New() *Roster { return &Roster{Roster: fleet.NewRoster(), dead: map[string]Death{}} }
+
+// With calls f under the roster's lock.
+func (r *Roster) With(f func(*Roster)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f(r)
+}
+
+// Adopt merges the result of [Load].
+func (r *Roster) Adopt(d *Document) {
+	r.merge(d, true)
+	if d != nil && r.Began == d.Began {
+		r.saved = d
+	}
+}
+
+// Deaths returns the processes that were declared dead, sorted by boot id.
+func (r *Roster) Deaths() []Death {
+	return slices.SortedFunc(maps.Values(r.dead), func(a, b Death) int { return cmp.Compare(a.Boot, b.Boot) })
+}
+
+// BeginRelease starts a release. Processes that do not report now are not expected.
+func (r *Roster) BeginRelease(revision int64) {
+	r.Begin()
+	r.Began, r.dead = revision, map[string]Death{}
+}
+
+// merge adds the processes and deaths of a stored roster, which another controller may have
+// written. newer means that the stored excuses are newer than those of known members.
+func (r *Roster) merge(d *Document, newer bool) {
+	if d == nil || d.Began < r.Began {
+		return
+	}
+	if d.Began > r.Began { // another release than the one in memory
+		r.Roster = fleet.NewRoster() // the next reports have the current processes
+		r.BeginRelease(d.Began)
+	}
+	var expected []fleet.Expected
+	for _, key := range slices.Sorted(maps.Keys(d.Processes)) {
+		service, color, _ := splitKey(key) // d is valid
+		for _, p := range d.Processes[key] {
+			id := sdk.Identity{Service: service, Color: color, Boot: p.Boot, Host: p.Host, PID: p.PID, Start: p.Start}
+			expected = append(expected, fleet.Expected{Identity: id, Excused: p.Excused})
+		}
+	}
+	r.Restore(expected, newer)
+	for _, death := range d.Dead {
+		if _, known := r.dead[death.Boot]; !known {
+			r.dead[death.Boot] = death
+		}
+	}
+	r.revision = max(r.revision, d.Revision)
+}
+
+// document returns the roster to store.
+func (r *Roster) document(channel string) *Document {
+	d := &Document{APIVersion: sdk.APIVersion, Channel: channel, Revision: r.revision + 1, Began: r.Began, Processes: map[string][]Process{}}
+	for _, p := range r.Snapshot() {
+		key := fleet.Key(p.Identity)
+		d.Processes[key] = append(d.Processes[key], Process{
+			Boot: p.Boot, Host: p.Host, PID: p.PID, Start: p.Start.UTC().Truncate(time.Second), Excused: p.Excused,
+		})
+	}
+	for _, list := range d.Processes {
+		slices.SortFunc(list, func(a, b Process) int { return cmp.Compare(a.Boot, b.Boot) })
+	}
+	d.Dead = r.Deaths()
+	return d
+}
+
+// DeclareDead records a death. The first declaration for a process stays.
+func (r *Roster) DeclareDead(boot, by, reason string) {
+	if _, known := r.dead[boot]; !known {
+		r.dead[boot] = Death{Boot: boot, By: by, At: time.Now().UTC().Truncate(time.Second), Reason: reason}
+	}
+}
+
+// ExcuseDeclaredDead lets members disappear that were declared dead, or are in dead.
+func (r *Roster) ExcuseDeclaredDead(dead map[string]bool) {
+	r.ExcuseDead(func(boot string) bool {
+		_, declared := r.dead[boot]
+		return declared || dead[boot]
+	})
+}
+
+// Unexplained returns the boot ids of members that have stopped reporting without a known reason.
+func (r *Roster) Unexplained(reports []sdk.Report) []string {
+	return slices.DeleteFunc(r.Disappeared(reports), func(boot string) bool {
+		_, dead := r.dead[boot]
+		return dead
+	})
+}
+
+// Save stores the roster if it has changed. Unless now is set, it does so at most once per
+// saveInterval. It calls warn if it replaces a damaged document.
+func (r *Roster) Save(ctx context.Context, docs documents.Client, ch *sdk.Channel, now bool, warn func(string)) error {
+	r.mu.Lock()
+	if r.Began == 0 || !now && time.Since(r.savedAt) < saveInterval {
+		r.mu.Unlock()
+		return nil
+	}
+	next := r.document(ch.Name)
+	same := r.saved != nil && next.equal(r.saved)
+	r.mu.Unlock()
+	if same {
+		return nil
+	}
+	overtaken := false
+	err := docs.Edit(ctx, Prefix+ch.Name, func(text string) (string, error) {
+		stored, err := parse(ch.Name, text)
+		if err != nil {
+			warn(err.Error() + "; it is written again")
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if overtaken = stored != nil && stored.Began > r.Began && stored.Began <= ch.Revision; overtaken {
+			return text, nil // another operator has started a newer release
+		}
+		if stored != nil && stored.Began == r.Began {
+			r.merge(stored, false)
+		} else if stored != nil {
+			r.revision = max(r.revision, stored.Revision)
+		}
+		next = r.document(ch.Name)
+		if stored != nil && stored.equal(next) {
+			return text, nil
+		}
+		return next.render(ch.Has, sdk.MaxDocument)
+	})
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.savedAt = time.Now()
+	if err != nil {
+		return fmt.Errorf("roster of %s is not kept: %w", ch.Name, err)
+	}
+	if !overtaken {
+		r.saved = next
+	}
+	return nil
+}
