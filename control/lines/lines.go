@@ -203,6 +203,11 @@ func (l *Lines) publish(ctx context.Context, next *line.Line, old string) error 
 	if err == nil {
 		err = l.store.Replace(ctx, line.DataID(next.Name), text, old)
 	}
+	if errors.Is(err, sdk.ErrConflict) {
+		if other, loadErr := l.Line(ctx, next.Name); loadErr == nil {
+			err = fmt.Errorf("%w: revision %d by %s (%s)", err, other.Revision, other.Publish.By, other.Publish.Note)
+		}
+	}
 	if err != nil {
 		return fmt.Errorf("line %s: revision %d not published: %w", next.Name, next.Revision, err)
 	}

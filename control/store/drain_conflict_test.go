@@ -101,3 +101,18 @@ func TestMissingProcessIsExpected(t *testing.T) {
 		}
 	})
 }
+
+// Configure, Delete and Repair publish without an operation.
+func TestConflictOutsideAnOperationNamesAuthor(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
+		w.shop()
+		stale := w.doc()
+		if _, err := w.another().Configure(w.ctx, "checkout", Basics{WhenEmpty: sdk.Fail}); err != nil {
+			t.Fatal(err)
+		}
+		_, err := w.store.publishChannel(w.ctx, nextRevision(stale.Channel), stale.Text, "delete")
+		if want := "revision 2 by bob@desk (configure)"; !errors.Is(err, sdk.ErrConflict) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want a conflict with %q", err, want)
+		}
+	})
+}

@@ -216,7 +216,7 @@ func (s *Store) publishChannel(ctx context.Context, ch *sdk.Channel, old, note s
 		return Doc{}, refuse(S1, ch, "%v", err)
 	}
 	if err := s.documents().Replace(ctx, sdk.ChannelDataID(ch.Name), text, old); err != nil {
-		return Doc{}, fmt.Errorf("channel %s: revision %d not published: %w", ch.Name, ch.Revision, err)
+		return Doc{}, fmt.Errorf("channel %s: revision %d not published: %w", ch.Name, ch.Revision, s.nameConflict(ctx, ch.Name, err))
 	}
 	doc := Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}
 	event := Published{ch.Name, ch.Revision, strings.TrimSpace(note), ch.State, ch.Share, ch.Stage}

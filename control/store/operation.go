@@ -148,7 +148,7 @@ func (r *operation) publishKeepingFence(ctx context.Context, next *sdk.Channel, 
 	if doc.Channel != nil {
 		r.doc = doc
 	}
-	return r.nameConflict(ctx, r.doc.Name, err)
+	return err
 }
 
 // setFence sets the fence of the next document. It returns an error if the current document has a

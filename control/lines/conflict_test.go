@@ -1,0 +1,24 @@
+package lines
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/line"
+)
+
+func TestConflictNamesAuthorAndChange(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *testCluster) {
+		overtaken := Step{next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+			_, err := w.operator("bob", store.WithNote("ticket-7")).Add(t.Context(), "spark", set("b"))
+			return cur.Clone(), err
+		}}
+		_, err := w.lines.Move(t.Context(), "spark", overtaken)
+		if want := "revision 2 by bob (add b: ticket-7)"; !errors.Is(err, sdk.ErrConflict) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want a conflict with %q", err, want)
+		}
+	})
+}
