@@ -71,9 +71,10 @@ func short(paths []string) []string {
 	return out
 }
 
-// within reports whether path is one of the roots or below one.
+// within reports whether path is one of the roots or below one. A root that ends in $ matches only
+// the package itself.
 func within(path string, roots []string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool {
-		return path == root || strings.HasPrefix(path, root+"/")
+		return path == strings.TrimSuffix(root, "$") || strings.HasPrefix(path, root+"/")
 	})
 }

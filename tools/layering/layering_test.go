@@ -18,11 +18,13 @@ var (
 // product lists the packages that are linked into services or into the operator's programs.
 var product = []string{"/", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/control"}
 
-// rule is one rule for the import graph. It may refer to packages that do not exist yet.
+// core lists the packages of sdk that work without a server.
+var core = []string{"/sdk$", "/sdk/condition", "/sdk/health", "/sdk/line"}
+
+// rule is one rule for the import graph.
 type rule struct {
 	name   string
 	from   []string // packages to which the rule applies
-	except []string // exceptions below from
 	only   []string // if set: the only packages of this module that may be linked, in addition to the package itself and /internal
 	never  []string // packages and libraries that must not be linked
 	direct bool     // never applies only to direct imports
@@ -39,7 +41,7 @@ var rules = []rule{
 		breaks: pkg{path: "/", deps: []string{"/sdk", "/rpc"}},
 	},
 	{
-		name: "sdk imports nothing of ours", from: []string{"/sdk"}, except: []string{"/sdk/nacos"}, only: []string{},
+		name: "sdk imports nothing of ours", from: core, only: []string{},
 		why:    "everything else stands on it",
 		breaks: pkg{path: "/sdk", deps: []string{"/tracing"}},
 	},
@@ -50,7 +52,7 @@ var rules = []rule{
 	},
 	{
 		name: "sdk/line knows sdk only", from: []string{"/sdk/line"}, only: []string{"/sdk"},
-		why:    "what submits jobs to a batch engine needs no middleware of ours",
+		why:    "a service that submits jobs to a batch engine needs no middleware of ours",
 		breaks: pkg{path: "/sdk/line", deps: []string{"/sdk", "/tracing"}},
 	},
 	{
@@ -85,7 +87,7 @@ var rules = []rule{
 	},
 	{
 		name: "workarounds know sdk only", from: []string{"/rpc/internal/workaround"}, only: []string{"/sdk"},
-		why:    "when dubbo-go has mended a defect, its file goes without changes to the others",
+		why:    "when dubbo-go has fixed a defect, its file goes without changes to the others",
 		breaks: pkg{path: "/rpc/internal/workaround", deps: []string{"/rpc"}},
 	},
 	{
@@ -100,13 +102,24 @@ var rules = []rule{
 	},
 	{
 		name: "the fleet knows sdk only", from: []string{"/control/internal/fleet"}, only: []string{"/sdk"},
-		why:    "it judges process reports, whatever is done with the result",
+		why:    "it checks process reports, whatever is done with the result",
 		breaks: pkg{path: "/control/internal/fleet", deps: []string{"/control/store"}},
 	},
 	{
 		name: "the certificate knows the fleet only", from: []string{"/control/internal/certificate"}, only: []string{"/sdk", "/control/internal/fleet"},
-		why:    "what it needs is in the process reports",
+		why:    "its evidence is in the process reports",
 		breaks: pkg{path: "/control/internal/certificate", deps: []string{"/control/internal/fleet", "/control/store"}},
+	},
+	{
+		name: "the roster knows the fleet and documents only", from: []string{"/control/internal/roster"},
+		only:   []string{"/sdk", "/control/internal/fleet", "/control/internal/documents"},
+		why:    "it stores the fleet, whichever operation waits for it",
+		breaks: pkg{path: "/control/internal/roster", deps: []string{"/control/internal/certificate"}},
+	},
+	{
+		name: "the follower and the barrier know nothing of ours", from: []string{"/internal/follow", "/internal/barrier"}, only: []string{},
+		why:    "sdk, the adapters and control share them",
+		breaks: pkg{path: "/internal/barrier", deps: []string{"/control/store"}},
 	},
 	{
 		name: "control knows sdk only", from: []string{"/control"}, only: []string{"/sdk"},
@@ -129,13 +142,13 @@ var rules = []rule{
 		breaks: pkg{path: "/control/store", deps: []string{"/internal/test/sim"}},
 	},
 	{
-		name: "nobody imports programs", from: append([]string{"/devstack"}, product...),
+		name: "no library imports programs", from: append([]string{"/devstack"}, product...),
 		never:  []string{"/cmd", "/examples", "/integration", "/benchmarks"},
 		why:    "they are ends, not parts",
 		breaks: pkg{path: "/control/web", deps: []string{"/cmd/bluegreen/view"}},
 	},
 	{
-		name: "sdk links no middleware", from: []string{"/sdk"}, except: []string{"/sdk/nacos"},
+		name: "sdk links no middleware", from: core,
 		never:  slices.Concat(nacosClient, dubbo, rocketmq, zookeeper, otelSDK),
 		why:    "a process that only reads the rules stays small",
 		breaks: pkg{path: "/sdk", deps: []string{"github.com/nacos-group/nacos-sdk-go/v2/vo"}},
@@ -193,7 +206,7 @@ var rules = []rule{
 
 // check returns the dependencies of p that violate the rule.
 func (r *rule) check(p pkg) (bad []string) {
-	if !within(p.path, r.from) || within(p.path, r.except) {
+	if !within(p.path, r.from) {
 		return nil
 	}
 	links := p.deps
@@ -222,7 +235,7 @@ func (r *rule) allows(d string) bool {
 	if within(d, []string{"/internal"}) {
 		return true
 	}
-	if within(d, r.from) && !within(d, r.except) {
+	if within(d, r.from) {
 		return true
 	}
 	return within(d, r.only)
@@ -240,7 +253,7 @@ func TestArrows(t *testing.T) {
 				}
 			}
 			if !seen {
-				t.Logf("no package yet in %v", r.from)
+				t.Errorf("no package in %v", r.from)
 			}
 		})
 	}
@@ -279,12 +292,13 @@ func TestRulesAllow(t *testing.T) {
 	}
 }
 
-// TestNoForgottenRoom fails if there is a top-level directory without a rule.
-func TestNoForgottenRoom(t *testing.T) {
-	known := append([]string{"/devstack", "/cmd", "/examples", "/internal"}, product...)
+// TestEveryPackageHasARule fails if there is a top-level directory without a rule.
+func TestEveryPackageHasARule(t *testing.T) {
+	known := append([]string{"/devstack", "/cmd", "/examples", "/internal", "/sdk/nacos"}, slices.Concat(core, product)...)
+	known = slices.DeleteFunc(known, func(root string) bool { return root == "/sdk" }) // its packages have different rules
 	for _, p := range graph(t) {
 		if strings.HasPrefix(p.path, "/") && !within(p.path, known) {
-			t.Errorf("package %s is in no room: add its rule here and its line to ARCHITECTURE.md", p.path)
+			t.Errorf("package %s has no rule: add it here and its line to ARCHITECTURE.md", p.path)
 		}
 	}
 }
