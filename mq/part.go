@@ -10,9 +10,9 @@ import (
 type part struct{ *Runner }
 
 var (
-	_ sdk.Worker    = part{}
-	_ sdk.Messenger = part{}
-	_ sdk.Messenger = followed{}
+	_ sdk.Worker      = part{}
+	_ sdk.SectionPart = part{}
+	_ sdk.SectionPart = followed{}
 )
 
 // Behind implements [sdk.Part].
@@ -48,8 +48,8 @@ func (p part) Work(ch *sdk.Channel) []sdk.Work {
 	return []sdk.Work{w}
 }
 
-// Messages implements [sdk.Messenger].
-func (p part) Messages() sdk.Messages {
+// Section implements [sdk.SectionPart].
+func (p part) Section() any {
 	return sdk.Messages{Consumers: []sdk.Consumer{{Group: p.group, Topics: slices.Sorted(slices.Values(p.topics))}}}
 }
 
@@ -60,8 +60,8 @@ type followed struct{ *Follower }
 // Behind implements [sdk.Part]. It returns nil: consumers report a missing history, see [part].
 func (followed) Behind(*sdk.Channel) []string { return nil }
 
-// Messages implements [sdk.Messenger].
-func (f followed) Messages() sdk.Messages {
+// Section implements [sdk.SectionPart].
+func (f followed) Section() any {
 	h := f.History()
 	return sdk.Messages{Epoch: h.Epoch, Revision: h.Revision}
 }

@@ -51,9 +51,6 @@ type Client struct {
 	sights   Sights                   // newest observations of the parts
 	links    Links
 
-	messaging Messages     // newest answer of the parts
-	lined     []LineReport // newest answer of the parts
-
 	report chan struct{} // wakes the report loop
 
 	leaving chan struct{} // closed when Shutdown begins
@@ -65,14 +62,16 @@ type Client struct {
 
 	// Owned by the run loop.
 	state        *ruleState
-	published    int  // version of state that the published snapshot was built from
-	unwritable   bool // the last attempt to write the last-good file failed
+	published    int      // version of state that the published snapshot was built from
+	sectionKeys  []string // result of addSections at the last recheck
+	unwritable   bool     // the last attempt to write the last-good file failed
 	sourceOutage outage
 }
 
 type namedPart struct {
-	name string
-	part Part
+	name   string
+	part   Part
+	legacy *legacyPart
 }
 
 type stats struct {
@@ -295,7 +294,7 @@ func (c *Client) WaitFor(ctx context.Context, channel string, revision int64) bo
 // AddPart adds a part that must follow the rules before the process counts as converged.
 func (c *Client) AddPart(name string, p Part) {
 	c.mu.Lock()
-	c.parts = append(c.parts, namedPart{name, p})
+	c.parts = append(c.parts, namedPart{name, p, &legacyPart{part: p}})
 	c.mu.Unlock()
 	c.Recheck()
 	poke(c.report)

@@ -21,7 +21,7 @@ func TestWallClockIsOnlyTold(t *testing.T) {
 		"client.go NewClient time.Now":         1, // identity
 		"client.go open time.Now":              1, // started (monotonic)
 		"client.go age time.Since":             1, // monotonic
-		"converge.go State time.Now":           1, // At
+		"converge.go buildReport time.Now":     1, // At
 		"entry.go expired Before":              1, // exception: rules with an expiry
 		"entry.go Review Before":               1, // the same rules, for display
 		"entry.go Review After":                1,

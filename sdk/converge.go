@@ -41,10 +41,13 @@ func (c *Client) recheck() {
 		changed = changed || len(is.Blind) > 0 || was.Converged != is.Converged || was.Revision != is.Revision || !slices.Equal(was.Blind, is.Blind) ||
 			workEdge(ch, c.id.Color, was.Work, is.Work)
 	}
-	sights, messages, lines := c.observe(parts, rules), c.messages(parts), c.lines(parts)
+	for _, p := range parts {
+		c.guard("part "+p.name, p.legacy.refresh)
+	}
+	sights, keys := c.observe(parts, rules), c.addSections(&Report{}, parts)
 	c.mu.Lock()
-	changed = changed || sights.tells(c.sights) || !messages.equal(c.messaging) || !sameLines(lines, c.lined)
-	c.progress, c.sights, c.messaging, c.lined = now, sights, messages, lines
+	changed = changed || sights.tells(c.sights) || !slices.Equal(keys, c.sectionKeys)
+	c.progress, c.sights, c.sectionKeys = now, sights, keys
 	for _, ch := range reached {
 		c.reached[ch.Name] = ch.Revision
 	}
@@ -107,6 +110,12 @@ func lately(channels []*Channel, service string) []*Channel {
 
 // State returns the content of the next report.
 func (c *Client) State() Report {
+	r, _ := c.buildReport()
+	return r
+}
+
+// buildReport returns the next report and the change keys of its sections.
+func (c *Client) buildReport() (Report, []string) {
 	rules := c.Rules()
 	r := Report{Identity: c.id, At: time.Now(), Origin: rules.Origin(), Index: rules.Index().Revision}
 	for _, p := range rules.Problems() {
@@ -120,14 +129,14 @@ func (c *Client) State() Report {
 	c.mu.Lock()
 	parts := slices.Clone(c.parts)
 	c.mu.Unlock()
-	r.Lines = c.lines(parts)
+	keys := c.addSections(&r, parts)
 	works := map[string][]Work{}
 	for _, ch := range rules.Channels() {
 		works[ch.Name] = c.works(parts, ch)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	r.Leaving, r.Sights, r.Messages = c.closing, c.sights, c.messaging
+	r.Leaving, r.Sights = c.closing, c.sights
 	for _, p := range c.parts {
 		if !slices.Contains(r.Caps, p.name) {
 			r.Caps = append(r.Caps, p.name)
@@ -154,7 +163,7 @@ func (c *Client) State() Report {
 		p.Undecided = max(1, count.undecided.Load())
 		r.Channels = append(r.Channels, p)
 	}
-	return r
+	return r, keys
 }
 
 // reportLoop sends reports. Before each report it waits for a random delay, during which further
@@ -162,6 +171,7 @@ func (c *Client) State() Report {
 // the load has changed and is due.
 func (c *Client) reportLoop(ctx context.Context) {
 	var sent Report
+	var sentKeys []string
 	seq, owed := int64(0), false // owed: the last report failed and must be sent again
 	spent := map[string]spending{}
 	failing := outage{began: "bluegreen: agent report failed", ended: "bluegreen: agent reports get through again"}
@@ -177,8 +187,8 @@ func (c *Client) reportLoop(ctx context.Context) {
 		if !c.spread(ctx) {
 			return
 		}
-		now := c.State()
-		if seq > 0 && !owed && !worthSending(&sent, &now, spent, c.Rules()) {
+		now, keys := c.buildReport()
+		if seq > 0 && !owed && !worthSending(&sent, &now, spent, c.Rules()) && slices.Equal(keys, sentKeys) {
 			continue
 		}
 		owed = true
@@ -193,7 +203,7 @@ func (c *Client) reportLoop(ctx context.Context) {
 			continue
 		}
 		failing.note(c, &c.links.Reporter, nil)
-		seq, sent, owed = now.Seq, now, false
+		seq, sent, sentKeys, owed = now.Seq, now, keys, false
 		c.mu.Lock()
 		c.reported = now.At
 		c.mu.Unlock()
@@ -249,7 +259,7 @@ type spending struct {
 // a changed load that is due.
 func worthSending(sent, now *Report, spent map[string]spending, rules *Rules) bool {
 	worth := sent.Origin != now.Origin || sent.Leaving != now.Leaving || now.Index != 0 && sent.Index != now.Index ||
-		!slices.Equal(sent.Problems, now.Problems) || now.tells(sent.Sights) || !slices.Equal(sent.Caps, now.Caps) || !slices.Equal(sent.InLanes, now.InLanes) || !sent.Messages.equal(now.Messages) || !sameLines(sent.Lines, now.Lines)
+		!slices.Equal(sent.Problems, now.Problems) || now.tells(sent.Sights) || !slices.Equal(sent.Caps, now.Caps) || !slices.Equal(sent.InLanes, now.InLanes)
 	for _, is := range now.Channels {
 		was, _ := sent.Of(is.Channel)
 		s := spent[is.Channel]

@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 )
 
@@ -22,6 +23,8 @@ type Report struct {
 	Messages Messages
 	Lines    []LineReport // sorted by name
 	InLanes  []string     // closing lanes with in-flight requests in this process, sorted by name
+	// Sections has the JSON of each [SectionPart], by the name of the part. See [ReadSections].
+	Sections map[string][]json.RawMessage `json:",omitempty" yaml:"-"`
 }
 
 // Sights contains the observations that a process makes as a caller and that can block a release.

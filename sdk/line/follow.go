@@ -136,8 +136,8 @@ type follower struct{ f *Follower }
 // Behind implements [sdk.Part]. A line never delays the convergence of a channel.
 func (follower) Behind(*sdk.Channel) []string { return nil }
 
-// Lines implements [sdk.Liner].
-func (p follower) Lines() []sdk.LineReport {
+// Section implements [sdk.SectionPart].
+func (p follower) Section() any {
 	f := p.f
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -147,14 +147,14 @@ func (p follower) Lines() []sdk.LineReport {
 	}
 	l := f.Line()
 	if l == nil {
-		return []sdk.LineReport{r}
+		return r
 	}
 	r.Revision = l.Revision
 	for _, name := range slices.Sorted(maps.Keys(f.open)) {
 		s := l.Set(name)
 		r.Open = append(r.Open, sdk.Units{Set: name, Count: f.open[name], Closed: s == nil || s.Closed > 0})
 	}
-	return []sdk.LineReport{r}
+	return r
 }
 
 // applyPushes requests a poll if the pushed line names a list that was not read yet.

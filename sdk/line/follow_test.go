@@ -80,7 +80,7 @@ func atDesk(t *testing.T, f func(t *testing.T, d *desk)) {
 }
 
 // says returns the current entry for the next report.
-func (d *desk) says() sdk.LineReport { return follower{d.Follower}.Lines()[0] }
+func (d *desk) says() sdk.LineReport { return follower{d.Follower}.Section().(sdk.LineReport) }
 
 func (d *desk) publish(l *Line) {
 	d.t.Helper()
