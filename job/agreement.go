@@ -124,7 +124,7 @@ func (a *Agreement) nodes(members []Member, open func(Member) bool, lane string)
 // and settle uses own, the definition of this process.
 //
 // replace reports that no open member has the definition of the agreement, so that another
-// definition must replace it. settle does not replace it: see [Job.renew].
+// definition must replace it. settle does not replace it: see [Job.nextAgreement].
 func (a *Agreement) settle(members []Member, open func(Member) bool, self sdk.Identity, job string, own Definition, now time.Time) (next *Agreement, replace bool) {
 	if a == nil || !a.founded() && self.Lane == "" {
 		begun := Agreement{APIVersion: sdk.APIVersion, Service: self.Service, Job: job}
@@ -159,9 +159,9 @@ func (a *Agreement) redefined(d Definition, passed time.Time) *Agreement {
 	return &changed
 }
 
-// first reports whether self is the first of the members that may run the job. Only this process
+// isLeader reports whether self is the first of the members that may run the job. Only this process
 // updates the agreement.
-func first(members []Member, open func(Member) bool, self string) bool {
+func isLeader(members []Member, open func(Member) bool, self string) bool {
 	for _, m := range members { // sorted by ID
 		if open(m) {
 			return m.ID == self

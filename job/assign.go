@@ -25,7 +25,7 @@ type Node struct {
 // start on different nodes depending on their names.
 func Assign(job string, items int, nodes []Node, prev []string) []string {
 	owners := make([]string, max(items, 0))
-	c := newCircle(job, len(owners), nodes)
+	c := newHashRing(job, len(owners), nodes)
 	if len(c.places) == 0 {
 		return owners
 	}
@@ -64,7 +64,7 @@ type place struct {
 	items int // shards assigned so far
 }
 
-func newCircle(job string, items int, nodes []Node) *circle {
+func newHashRing(job string, items int, nodes []Node) *circle {
 	c := &circle{places: make([]place, len(nodes))}
 	c.salt = c.hash(job)
 	for i, n := range nodes {

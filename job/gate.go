@@ -79,7 +79,7 @@ func (g *Gate) Enter() (leave func(), err error) {
 func (g *Gate) enter() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if err := g.shut(); err != nil {
+	if err := g.closedReason(); err != nil {
 		g.refused++
 		return err
 	}
@@ -91,7 +91,7 @@ func (g *Gate) enter() error {
 func (g *Gate) proceed() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if err := g.shut(); err != nil {
+	if err := g.closedReason(); err != nil {
 		g.refused++
 		return err
 	}
@@ -109,7 +109,7 @@ func (g *Gate) close() {
 func (g *Gate) leave() {
 	g.mu.Lock()
 	g.running--
-	last, closed := g.running == 0, g.shut() != nil
+	last, closed := g.running == 0, g.closedReason() != nil
 	if last && g.idle != nil {
 		close(g.idle)
 		g.idle = nil
@@ -124,11 +124,11 @@ func (g *Gate) leave() {
 func (g *Gate) Open() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.shut()
+	return g.closedReason()
 }
 
-// shut returns the reason why no work may start, or nil. The caller holds g.mu.
-func (g *Gate) shut() error {
+// closedReason returns the reason why no work may start, or nil. The caller holds g.mu.
+func (g *Gate) closedReason() error {
 	if g.stopped {
 		return fmt.Errorf("%s: %w: the process is stopping", g.name, ErrClosed)
 	}
@@ -172,7 +172,7 @@ func (g *Gate) work(ch *sdk.Channel) sdk.Work {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	w.Drained, w.Running, w.Starts = g.shut() != nil, g.running, g.starts
+	w.Drained, w.Running, w.Starts = g.closedReason() != nil, g.running, g.starts
 	switch {
 	case !w.Drained:
 		w.State = string(Active)

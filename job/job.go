@@ -36,8 +36,8 @@ type Item struct {
 // Reasons why the context of a run ends, other than the timeout of [WithTimeout]. [context.Cause]
 // returns them.
 var (
-	ErrFenced   = errors.New("the claim could not be renewed: another process may take the item over")
-	ErrTaken    = errors.New("another process has taken the item over")
+	ErrFenced   = errors.New("the claim could not be renewed: another process may take over the shard")
+	ErrTaken    = errors.New("another process has taken over the shard")
 	ErrDraining = errors.New("the colour is drained, and the time to finish is over")
 	ErrStopping = errors.New("the process is stopping")
 )
@@ -71,11 +71,11 @@ type Job struct {
 	mu        sync.Mutex
 	agreement *Agreement // newest one that this process has read or written
 	learned   time.Time  // when this process first saw its revision
-	items     []*item
+	items     []*shardState
 	pending   int64 // claims that this process still has to end
 	closed    time.Time
 	unfit     time.Time // since when no member has the definition of the agreement
-	trouble   trouble
+	trouble   coordinatorError
 	counts    Counts
 	missed    missed // last result of missedBetween
 }
@@ -111,21 +111,21 @@ func New(tracer *tracing.Tracer, name string, schedule Schedule, items int, run 
 	j.ctx, j.cancel = context.WithCancel(context.Background())
 	j.runs, j.cut = context.WithCancelCause(context.Background())
 	j.last, j.over = context.WithCancel(context.Background())
-	go j.keep()
+	go j.reconcileLoop()
 	client.AddPart(sdk.KindJob, part{j})
 	client.OnShutdown(sdk.StopJobs, "job "+name, j.stop)
 	return j, nil
 }
 
-// keep reconciles the job after each change and at each trigger time, until the job stops.
-func (j *Job) keep() {
+// reconcileLoop reconciles the job after each change and at each trigger time, until the job stops.
+func (j *Job) reconcileLoop() {
 	defer close(j.ended)
 	defer j.gate.client.Subscribe(func(*sdk.Rules) { poke(j.wake) })()
 	leave := j.join()
 	defer leave()
 	defer j.watch()()
 	for j.ctx.Err() == nil {
-		pause.Until(j.ctx, j.wake, j.look())
+		pause.Until(j.ctx, j.wake, j.reconcileShards())
 	}
 }
 
@@ -140,11 +140,11 @@ func (j *Job) join() (leave func()) {
 				ctx, cancel := context.WithTimeout(j.last, askLimit)
 				defer cancel()
 				if err := leave(ctx); err != nil {
-					j.log.Warn("bluegreen: a process that stops may still be given items", "error", err)
+					j.log.Warn("bluegreen: a stopping process may still be assigned shards", "error", err)
 				}
 			}
 		}
-		j.note(err)
+		j.recordResult(err)
 		pause.For(j.ctx, pauses())
 	}
 	return func() {}
@@ -155,8 +155,8 @@ func (j *Job) watch() (stop func()) {
 	stops := []func(){}
 	doc, err := j.shared.Watch(j.list, func(text string) {
 		if a, err := ParseAgreement(text); err == nil && a != nil { // an operator may have requested a run
-			if was := j.known(); was == nil || a.Revision > was.Revision {
-				j.learn(a)
+			if was := j.lastAgreement(); was == nil || a.Revision > was.Revision {
+				j.storeAgreement(a)
 			}
 		}
 		poke(j.wake)
@@ -169,7 +169,7 @@ func (j *Job) watch() (stop func()) {
 		stops = append(stops, members)
 	}
 	if err := errors.Join(err, errMembers); err != nil {
-		j.log.Warn("bluegreen: changes are noticed at the next fire only", "error", err)
+		j.log.Warn("bluegreen: changes are noticed only at the next trigger time", "error", err)
 	}
 	return func() {
 		for _, s := range stops {

@@ -32,7 +32,7 @@ func serving(rules *sdk.Rules, service, lane string, members []Member) func(Memb
 // inLane returns the newest run that was requested in a lane. It returns the zero fire if there is
 // none, or if the lane is closing or no longer exists.
 func (j *Job) inLane() fire {
-	a := j.known()
+	a := j.lastAgreement()
 	if a == nil || a.InLane == nil {
 		return fire{}
 	}
@@ -53,9 +53,9 @@ func (j *Job) due(now time.Time) (all []fire) {
 	return all
 }
 
-// share starts the shards of a trigger time that this process owns. It returns the delay until the
+// startOwnShards starts the shards of a trigger time that this process owns. It returns the delay until the
 // next attempt.
-func (j *Job) share(a *Agreement, members []Member, due fire) (wait time.Duration) {
+func (j *Job) startOwnShards(a *Agreement, members []Member, due fire) (wait time.Duration) {
 	if a.Hold != nil || !a.fits(j.definition.String(), due.lane) {
 		return 0
 	}
@@ -65,7 +65,7 @@ func (j *Job) share(a *Agreement, members []Member, due fire) (wait time.Duratio
 	}
 	for i, owner := range owners {
 		if owner == j.self.ID {
-			wait = sooner(wait, j.begin(i, due))
+			wait = sooner(wait, j.startAttempt(i, due))
 		}
 	}
 	return wait

@@ -45,10 +45,10 @@ func (m *instruments) create(meter metric.Meter) (err error) {
 		into        *metric.Int64ObservableCounter
 		name, about string
 	}{
-		{&m.runs, "bluegreen.job.runs", "Runs of items, by their outcome."},
-		{&m.late, "bluegreen.job.late", "Runs of items that were made up for, taken over or asked for."},
-		{&m.missed, "bluegreen.job.missed", "Runs of items that never started."},
-		{&m.stopped, "bluegreen.job.stopped", "Runs that were told to stop."},
+		{&m.runs, "bluegreen.job.runs", "Runs of shards, by their outcome."},
+		{&m.late, "bluegreen.job.late", "Runs of shards after a misfire, a failover or a manual trigger."},
+		{&m.missed, "bluegreen.job.missed", "Runs of shards that never started."},
+		{&m.stopped, "bluegreen.job.stopped", "Runs that were cancelled."},
 	} {
 		if *c.into, err = meter.Int64ObservableCounter(c.name, metric.WithUnit("{run}"), metric.WithDescription(c.about)); err != nil {
 			return err

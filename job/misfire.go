@@ -119,7 +119,7 @@ func (j *Job) missedBetween(after, before time.Time) missed {
 
 // countMissed counts and logs the trigger times between after and before, excluding both, whose
 // runs were dropped. It does nothing without claims, which would show the started runs.
-func (j *Job) countMissed(it *item, after, before time.Time) {
+func (j *Job) countMissed(it *shardState, after, before time.Time) {
 	if !j.cfg.claims || !after.Before(before) {
 		return
 	}

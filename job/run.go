@@ -18,11 +18,11 @@ const (
 	renewPause = time.Second      // after a renewal that failed
 )
 
-// begin starts an attempt to run a shard for a trigger time. If no attempt can be made now, it
+// startAttempt starts an attempt to run a shard for a trigger time. If no attempt can be made now, it
 // returns the delay until the next one.
-func (j *Job) begin(number int, due fire) (wait time.Duration) {
-	it := j.item(number)
-	ok, wait := it.take(due, j.known().Since)
+func (j *Job) startAttempt(number int, due fire) (wait time.Duration) {
+	it := j.shard(number)
+	ok, wait := it.tryAcquire(due, j.lastAgreement().Since)
 	if !ok {
 		return wait
 	}
@@ -36,26 +36,26 @@ func (j *Job) begin(number int, due fire) (wait time.Duration) {
 
 // attempt claims the shard, runs it and ends the claim. It returns how long to wait before the next
 // attempt.
-func (j *Job) attempt(it *item, due fire) (pause time.Duration) {
+func (j *Job) attempt(it *shardState, due fire) (pause time.Duration) {
 	if err := j.gate.enter(); err != nil {
 		return 0
 	}
 	r, pause, err := j.claim(it, due)
-	j.note(err)
+	j.recordResult(err)
 	if r == nil {
 		j.gate.leave()
 		return pause
 	}
-	j.owe(1)
-	defer j.owe(-1)
-	mine := err == nil || j.settle(it, r)
+	j.addPendingClaims(1)
+	defer j.addPendingClaims(-1)
+	mine := err == nil || j.confirmClaim(it, r)
 	// Do not run the shard if another process has it, if the claim took too long, or if the gate
 	// has closed since.
 	if !mine || time.Since(r.at) >= renewEvery || j.gate.proceed() != nil {
 		j.gate.leave()
 		if mine {
 			r.passed = r.before
-			j.end(it, r)
+			j.releaseClaim(it, r)
 		}
 		return 0
 	}
@@ -69,29 +69,29 @@ func (j *Job) attempt(it *item, due fire) (pause time.Duration) {
 		j.countMissed(it, r.passed, last.Add(1))
 		r.passed = last
 	}
-	j.end(it, r)
+	j.releaseClaim(it, r)
 	return 0
 }
 
-// settle determines whether a claim was written after its publish request failed with an unclear
+// confirmClaim determines whether a claim was written after its publish request failed with an unclear
 // result. It publishes the same document again. Without this, the claim could exist while no
 // process runs the shard, because the shard may belong to another process by now, or this process
 // may be drained.
-func (j *Job) settle(it *item, r *begun) (mine bool) {
+func (j *Job) confirmClaim(it *shardState, r *shardRun) (mine bool) {
 	for pauses := backoff(); j.last.Err() == nil; pause.For(j.last, pauses()) {
 		ctx, cancel := context.WithTimeout(j.last, claimLimit)
-		err := j.swap(ctx, it, r.claim, r.nonce)
+		err := j.replaceClaim(ctx, it, r.claim, r.nonce)
 		cancel()
 		if err == nil || errors.Is(err, sdk.ErrConflict) || errors.Is(err, sdk.ErrPermanent) {
 			return err == nil
 		}
-		j.note(err)
+		j.recordResult(err)
 	}
 	return false
 }
 
-// begun is one start of a shard.
-type begun struct {
+// shardRun is one start of a shard.
+type shardRun struct {
 	claim  Claim
 	nonce  string    // nonce of the claim's document
 	before time.Time // newest trigger time in the previous claim
@@ -102,7 +102,7 @@ type begun struct {
 
 // claim claims the shard for a trigger time. It returns nil if the shard must not run, or not now.
 // If it returns both a start and an error, the claim may or may not have been written.
-func (j *Job) claim(it *item, due fire) (*begun, time.Duration, error) {
+func (j *Job) claim(it *shardState, due fire) (*shardRun, time.Duration, error) {
 	select {
 	case j.slots <- struct{}{}:
 		defer func() { <-j.slots }()
@@ -119,8 +119,8 @@ func (j *Job) claim(it *item, due fire) (*begun, time.Duration, error) {
 	}
 }
 
-func (j *Job) claimOnce(ctx context.Context, it *item, due fire) (*begun, time.Duration, error) {
-	was, still, err := j.current(ctx, it)
+func (j *Job) claimOnce(ctx context.Context, it *shardState, due fire) (*shardRun, time.Duration, error) {
+	was, still, err := j.currentClaim(ctx, it)
 	if err != nil {
 		return nil, failPause, err
 	}
@@ -135,16 +135,16 @@ func (j *Job) claimOnce(ctx context.Context, it *item, due fire) (*begun, time.D
 	at := time.Now()
 	switch was.next(due, j.self.ID, still, again) {
 	case wait:
-		it.stale()
+		it.markStale()
 		return nil, busyPause, nil
 	case free:
-		return nil, failPause, j.swap(ctx, it, was.ended(), rand.Text())
+		return nil, failPause, j.replaceClaim(ctx, it, was.ended(), rand.Text())
 	case start:
 		before := was.fired(due.lane)
 		due.at = later(due.at, before)
 		c := was.begun(due, j.self, j.cfg.now())
-		r := &begun{claim: c, nonce: rand.Text(), before: before, at: at, cause: j.cause(was, due), passed: due.at}
-		if err = j.swap(ctx, it, c, r.nonce); errors.Is(err, sdk.ErrConflict) || errors.Is(err, sdk.ErrPermanent) {
+		r := &shardRun{claim: c, nonce: rand.Text(), before: before, at: at, cause: j.cause(was, due), passed: due.at}
+		if err = j.replaceClaim(ctx, it, c, r.nonce); errors.Is(err, sdk.ErrConflict) || errors.Is(err, sdk.ErrPermanent) {
 			return nil, failPause, err
 		}
 		return r, 0, err
@@ -165,16 +165,16 @@ func (j *Job) cause(was Claim, f fire) Cause {
 	return Scheduled
 }
 
-// current returns the claim of a shard and how long it has been unchanged. It reads the document
+// currentClaim returns the claim of a shard and how long it has been unchanged. It reads the document
 // again if it may have changed.
-func (j *Job) current(ctx context.Context, it *item) (Claim, time.Duration, error) {
+func (j *Job) currentClaim(ctx context.Context, it *shardState) (Claim, time.Duration, error) {
 	if !it.isFresh() {
-		if err := j.read(ctx, it); err != nil {
+		if err := j.loadClaim(ctx, it); err != nil {
 			return Claim{}, 0, err
 		}
 	}
-	c, still := it.seen()
-	if a := j.known(); a != nil {
+	c, still := it.lastClaim()
+	if a := j.lastAgreement(); a != nil {
 		c.Fire = later(c.Fire, a.Since)
 	}
 	return c, still, nil
@@ -190,9 +190,9 @@ func later(a, b time.Time) time.Time {
 // unreadable replaces the process ID in a claim that cannot be read.
 const unreadable = "?"
 
-// read loads the claim of a shard. A claim that cannot be read counts as a run of an unknown
+// loadClaim loads the claim of a shard. A claim that cannot be read counts as a run of an unknown
 // process, and is replaced if it does not change.
-func (j *Job) read(ctx context.Context, it *item) error {
+func (j *Job) loadClaim(ctx context.Context, it *shardState) error {
 	id := ItemDataID(j.gate.self.Service, j.name, it.number)
 	text, err := j.claims.Load(ctx, id)
 	if err != nil {
@@ -200,34 +200,34 @@ func (j *Job) read(ctx context.Context, it *item) error {
 	}
 	c, err := ParseClaim(text)
 	if err != nil {
-		was, _ := it.seen()
-		c = Claim{Token: was.Token, Fire: was.Fire, InLane: was.InLane, Running: true, By: unreadable, Host: "nobody knows where"}
+		was, _ := it.lastClaim()
+		c = Claim{Token: was.Token, Fire: was.Fire, InLane: was.InLane, Running: true, By: unreadable, Host: "an unknown host"}
 		if text != it.document() {
 			j.log.Error("bluegreen: a claim cannot be read; it is replaced if it stays as it is", "document", id, "error", err)
 		}
 	}
-	it.saw(text, c)
+	it.storeClaim(text, c)
 	return nil
 }
 
-// swap replaces the known claim of a shard by c. After an error the claim is read again before its
+// replaceClaim replaces the known claim of a shard by c. After an error the claim is read again before its
 // next use.
-func (j *Job) swap(ctx context.Context, it *item, c Claim, nonce string) error {
+func (j *Job) replaceClaim(ctx context.Context, it *shardState, c Claim, nonce string) error {
 	text, err := c.document(nonce)
 	if err != nil {
 		return err
 	}
 	err = j.claims.Publish(ctx, ItemDataID(j.gate.self.Service, j.name, it.number), text, it.document())
 	if err != nil {
-		it.stale()
+		it.markStale()
 		return fmt.Errorf("claim of item %d: %w", it.number, err)
 	}
-	it.saw(text, c)
+	it.storeClaim(text, c)
 	return nil
 }
 
 // execute runs the job's function for a shard and renews the claim until the function returns.
-func (j *Job) execute(it *item, r *begun) {
+func (j *Job) execute(it *shardState, r *shardRun) {
 	ctx, cancel := context.WithCancelCause(j.runs)
 	defer cancel(nil)
 	j.setStop(it, cancel)
@@ -241,7 +241,7 @@ func (j *Job) execute(it *item, r *begun) {
 	leased, release := context.WithCancel(context.Background())
 	go func() {
 		defer close(lease)
-		j.lease(leased, it, r, cancel)
+		j.renewClaim(leased, it, r, cancel)
 	}()
 	one := Item{
 		Job: j.name, Number: it.number, Total: j.definition.Items, Fire: r.claim.fired(r.claim.Lane).Local(), Token: r.claim.Token,
@@ -259,13 +259,13 @@ func (j *Job) execute(it *item, r *begun) {
 	<-lease
 	j.count(r, err, context.Cause(ctx))
 	if err != nil {
-		j.log.Error("bluegreen: an item failed", "item", it.number, "fire", one.Fire, "token", one.Token, "error", err)
+		j.log.Error("bluegreen: a shard failed", "item", it.number, "fire", one.Fire, "token", one.Token, "error", err)
 	}
 }
 
-// lease renews the claim until ctx ends. If the renewals fail, it ends the run before another
+// renewClaim renews the claim until ctx ends. If the renewals fail, it ends the run before another
 // process can take the shard over.
-func (j *Job) lease(ctx context.Context, it *item, r *begun, stop context.CancelCauseFunc) {
+func (j *Job) renewClaim(ctx context.Context, it *shardState, r *shardRun, stop context.CancelCauseFunc) {
 	for good, next := r.at, renewEvery; ; {
 		pause.For(ctx, next-time.Since(good))
 		if ctx.Err() != nil {
@@ -273,7 +273,7 @@ func (j *Job) lease(ctx context.Context, it *item, r *begun, stop context.Cancel
 		}
 		at := time.Now()
 		trying, cancel := context.WithDeadline(ctx, good.Add(j.cfg.fence))
-		err := j.change(trying, it, r, Claim.renewed)
+		err := j.updateClaim(trying, it, r, Claim.renewed)
 		cancel()
 		switch {
 		case ctx.Err() != nil:
@@ -284,8 +284,8 @@ func (j *Job) lease(ctx context.Context, it *item, r *begun, stop context.Cancel
 			stop(ErrTaken)
 			return
 		case time.Since(good) >= j.cfg.fence:
-			j.log.Error("bluegreen: an item has to stop", "item", it.number, "error", err)
-			j.note(err)
+			j.log.Error("bluegreen: a shard must stop", "item", it.number, "error", err)
+			j.recordResult(err)
 			stop(ErrFenced)
 			return
 		default:
@@ -296,39 +296,39 @@ func (j *Job) lease(ctx context.Context, it *item, r *begun, stop context.Cancel
 
 var errOld = errors.New("the claim is shown as it was before this start")
 
-// change updates the claim of a start. It returns ErrTaken if the claim belongs to another start.
-func (j *Job) change(ctx context.Context, it *item, r *begun, f func(Claim) Claim) error {
+// updateClaim updates the claim of a start. It returns ErrTaken if the claim belongs to another start.
+func (j *Job) updateClaim(ctx context.Context, it *shardState, r *shardRun, f func(Claim) Claim) error {
 	for {
-		c, still, err := j.current(ctx, it)
+		c, still, err := j.currentClaim(ctx, it)
 		if err != nil {
 			return err
 		}
-		if c.Token < r.claim.Token && still < settleFor {
-			it.stale()
+		if c.Token < r.claim.Token && still < minAgreementAge {
+			it.markStale()
 			return errOld
 		}
 		if c.Token != r.claim.Token || c.By != j.self.ID || !c.Running {
 			return ErrTaken
 		}
-		if err := j.swap(ctx, it, f(c), rand.Text()); !errors.Is(err, sdk.ErrConflict) {
+		if err := j.replaceClaim(ctx, it, f(c), rand.Text()); !errors.Is(err, sdk.ErrConflict) {
 			return err
 		}
 	}
 }
 
-// end ends the claim of a start. It retries until this succeeds, another process has the shard, or
+// releaseClaim ends the claim of a start. It retries until this succeeds, another process has the shard, or
 // the time for the shutdown is over.
-func (j *Job) end(it *item, r *begun) {
+func (j *Job) releaseClaim(it *shardState, r *shardRun) {
 	for pauses := backoff(); j.last.Err() == nil; {
 		ctx, cancel := context.WithTimeout(j.last, claimLimit)
-		err := j.change(ctx, it, r, func(c Claim) Claim {
+		err := j.updateClaim(ctx, it, r, func(c Claim) Claim {
 			return c.passed(fire{r.passed, c.Lane}).ended()
 		})
 		cancel()
 		if err == nil || errors.Is(err, ErrTaken) || errors.Is(err, sdk.ErrPermanent) {
 			return
 		}
-		j.note(err)
+		j.recordResult(err)
 		pause.For(j.last, pauses())
 	}
 }

@@ -51,11 +51,11 @@ func Cron(text string) Schedule {
 	}
 	s := Schedule{text: text}
 	s.next = func(t time.Time) time.Time {
-		_, next := around(spec, t)
+		_, next := adjacentTriggers(spec, t)
 		return next
 	}
 	s.last = func(t time.Time) time.Time {
-		last, _ := around(spec, t)
+		last, _ := adjacentTriggers(spec, t)
 		return last
 	}
 	if s.next(time.Now()).IsZero() {
@@ -70,34 +70,34 @@ func Cron(text string) Schedule {
 // anyHour is the bit that the library sets in a field that is a star.
 const anyHour = 1 << 63
 
-// around returns the newest trigger time that is not after t, and the first one after t. It steps
+// adjacentTriggers returns the newest trigger time that is not after t, and the first one after t. It steps
 // forward from an earlier trigger time, because the library omits postponed times if it is called
 // within the hour after clocks went forward.
-func around(spec *cron.SpecSchedule, t time.Time) (last, next time.Time) {
+func adjacentTriggers(spec *cron.SpecSchedule, t time.Time) (last, next time.Time) {
 	last = spec.Prev(t.Truncate(time.Second).Add(time.Second))
-	for again(spec, last) {
+	for isRepeatedHour(spec, last) {
 		last = spec.Prev(last)
 	}
 	if last.IsZero() {
-		return last, following(spec, t)
+		return last, nextTrigger(spec, t)
 	}
-	for next = following(spec, last); !next.IsZero() && !next.After(t); next = following(spec, next) {
+	for next = nextTrigger(spec, last); !next.IsZero() && !next.After(t); next = nextTrigger(spec, next) {
 		last = next
 	}
 	return last, next
 }
 
-// following returns the first trigger time after t. It skips hours that the clock repeats.
-func following(spec *cron.SpecSchedule, t time.Time) time.Time {
-	for t = spec.Next(t); again(spec, t); {
+// nextTrigger returns the first trigger time after t. It skips hours that the clock repeats.
+func nextTrigger(spec *cron.SpecSchedule, t time.Time) time.Time {
+	for t = spec.Next(t); isRepeatedHour(spec, t); {
 		t = spec.Next(t)
 	}
 	return t
 }
 
-// again reports whether t must be skipped: the schedule has fixed hours, and the clock repeats this
+// isRepeatedHour reports whether t must be skipped: the schedule has fixed hours, and the clock repeats this
 // hour.
-func again(spec *cron.SpecSchedule, t time.Time) bool {
+func isRepeatedHour(spec *cron.SpecSchedule, t time.Time) bool {
 	return !t.IsZero() && spec.Hour&anyHour == 0 && comesAgain(t.In(spec.Location))
 }
 

@@ -30,15 +30,15 @@ type Status struct {
 	Counts  Counts
 }
 
-// trouble is the current error of the coordinator and its start time.
-type trouble struct {
+// coordinatorError is the current error of the coordinator and its start time.
+type coordinatorError struct {
 	err   error
 	since time.Time
 }
 
-// note stores the result of the last request to the coordinator, and logs when it starts to fail or
+// recordResult stores the result of the last request to the coordinator, and logs when it starts to fail or
 // recovers.
-func (j *Job) note(err error) {
+func (j *Job) recordResult(err error) {
 	if errors.Is(err, context.Canceled) && j.ctx.Err() != nil {
 		return
 	}
@@ -46,9 +46,9 @@ func (j *Job) note(err error) {
 	was := j.trouble
 	switch {
 	case err == nil:
-		j.trouble = trouble{}
+		j.trouble = coordinatorError{}
 	case was.err == nil:
-		j.trouble = trouble{err, time.Now()}
+		j.trouble = coordinatorError{err, time.Now()}
 	default:
 		j.trouble.err = err
 	}
@@ -61,9 +61,9 @@ func (j *Job) note(err error) {
 	}
 }
 
-// replaceTrouble stores why the process still starts no runs after the coordinator has answered
+// replaceError stores why the process still starts no runs after the coordinator has answered
 // again. It does nothing if the coordinator was reachable: then this state lasts only a moment.
-func (j *Job) replaceTrouble(err error) {
+func (j *Job) replaceError(err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.trouble.err != nil {
@@ -71,8 +71,8 @@ func (j *Job) replaceTrouble(err error) {
 	}
 }
 
-// owe changes the number of claims that this process still has to end.
-func (j *Job) owe(n int64) {
+// addPendingClaims changes the number of claims that this process still has to end.
+func (j *Job) addPendingClaims(n int64) {
 	j.mu.Lock()
 	j.pending += n
 	none := j.pending == 0
@@ -82,14 +82,14 @@ func (j *Job) owe(n int64) {
 	}
 }
 
-func (j *Job) setStop(it *item, stop context.CancelCauseFunc) {
+func (j *Job) setStop(it *shardState, stop context.CancelCauseFunc) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	it.stop = stop
 }
 
 // count adds a finished run to the counters. cause is the reason why its context ended, or nil.
-func (j *Job) count(r *begun, err, cause error) {
+func (j *Job) count(r *shardRun, err, cause error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if err == nil {
@@ -149,7 +149,7 @@ func (j *Job) state() (State, string) {
 	case j.self.Lane != "" && quiet:
 		return Waiting, fmt.Sprintf("the process is in lane %s, and the schedule belongs to the baseline: it runs the job only on request in the lane", j.self.Lane)
 	case j.self.Lane == "" && a == nil:
-		return Starting, "the processes have not agreed on the items yet"
+		return Starting, "the processes have not agreed on the shards yet"
 	}
 	return Active, ""
 }
@@ -161,7 +161,7 @@ func (j *Job) unfinished() error {
 	j.gate.mu.Unlock()
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return fmt.Errorf("%d items still run, %d claims are not ended", running, j.pending)
+	return fmt.Errorf("%d shards still run, %d claims are not ended", running, j.pending)
 }
 
 // part reports a job to the client.

@@ -174,11 +174,11 @@ func (f *Follower) apply(doc string, read bool) {
 	f.mu.Unlock()
 	switch {
 	case err != nil && !logged:
-		f.log.Error("bluegreen: the history of handovers is not followed", "document", DataID, "epoch", before.Epoch, "error", err)
+		f.log.Error("bluegreen: the migration history is not followed", "document", DataID, "epoch", before.Epoch, "error", err)
 	case err == nil && (before.before(h) || !h.equal(before)):
 		f.history.Store(h)
 		if !h.equal(before) {
-			f.log.Info("bluegreen: handovers", "epoch", h.Epoch, "prepared", len(h.Prepared))
+			f.log.Info("bluegreen: migration history", "epoch", h.Epoch, "prepared", len(h.Prepared))
 		}
 		f.announce()
 	}

@@ -35,21 +35,21 @@ type Client struct {
 	loaded   chan struct{}                 // closed once the origin is not NotLoaded
 	stats    stats
 
-	mu       sync.Mutex
-	refresh  map[string]bool  // channels to load again
-	asked    map[string]int64 // channel → newest revision passed to Refresh
-	parts    []namedPart
-	shared   map[any]any
-	hooks    []hook
-	subs     map[int]*subscription
-	nextSub  int
-	closing  bool
-	progress map[string]ChannelReport // newest result of recheck
-	reached  map[string]int64         // channel → last revision at which the process had converged
-	loads    map[string]Load          // newest measurement
-	reported time.Time                // At of the last report
-	sights   Sights                   // newest observations of the parts
-	links    Links
+	mu           sync.Mutex
+	refresh      map[string]bool  // channels to load again
+	requested    map[string]int64 // channel → newest revision passed to Refresh
+	parts        []namedPart
+	shared       map[any]any
+	hooks        []hook
+	subs         map[int]*subscription
+	nextSub      int
+	closing      bool
+	progress     map[string]ChannelReport // newest result of recheck
+	reached      map[string]int64         // channel → last revision at which the process had converged
+	loads        map[string]Load          // newest measurement
+	reported     time.Time                // At of the last report
+	observations Sights                   // newest observations of the parts
+	links        Links
 
 	report chan struct{} // wakes the report loop
 
@@ -113,7 +113,7 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 	c := &Client{
 		id: id, source: source, cfg: newConfig(id, opts), shared: map[any]any{},
 		loaded: make(chan struct{}), refresh: map[string]bool{},
-		asked: map[string]int64{}, subs: map[int]*subscription{}, progress: map[string]ChannelReport{}, reached: map[string]int64{}, loads: map[string]Load{},
+		requested: map[string]int64{}, subs: map[int]*subscription{}, progress: map[string]ChannelReport{}, reached: map[string]int64{}, loads: map[string]Load{},
 		report: make(chan struct{}, 1), cancel: cancel,
 		leaving: make(chan struct{}), goodbye: make(chan struct{}), stopped: make(chan struct{}),
 		sourceOutage: outage{began: "bluegreen: the rules cannot be read", ended: "bluegreen: the rules can be read again"},
@@ -123,7 +123,7 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 		Interval: func() time.Duration { return c.cfg.pollMin + c.cfg.jitter(c.cfg.pollMin) },
 		Apply:    c.applyPushes, Read: c.read, Done: c.endRound,
 	})
-	c.activity.onEdge = c.edge
+	c.activity.onEdge = c.onActivityChange
 	changed := make(chan struct{})
 	c.changed.Store(&changed)
 	c.rules.Store(NewRules(NotLoaded, Index{}, nil))
@@ -258,19 +258,19 @@ func (c *Client) WaitLoaded(ctx context.Context) error {
 
 var errNotRead = errors.New("bluegreen: the rules were not read yet")
 
-// maxAsked limits for how many unknown channels Refresh triggers a read.
-const maxAsked = 1024
+// maxRequested limits for how many unknown channels Refresh triggers a read.
+const maxRequested = 1024
 
 // Refresh triggers a read of the channel's document, because the caller has seen a newer
 // revision. Further calls for the same revision have no effect.
 func (c *Client) Refresh(channel string, revision int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	have, before := c.asked[channel]
-	if have >= revision || !before && len(c.asked) >= maxAsked && c.Rules().Channel(channel) == nil {
+	have, before := c.requested[channel]
+	if have >= revision || !before && len(c.requested) >= maxRequested && c.Rules().Channel(channel) == nil {
 		return
 	}
-	c.asked[channel] = revision
+	c.requested[channel] = revision
 	c.refresh[channel] = true
 	c.follower.Wake()
 }
@@ -304,8 +304,8 @@ func (c *Client) AddPart(name string, p Part) {
 // when they see a change of other processes.
 func (c *Client) Recheck() { c.follower.Wake() }
 
-// edge is called by the activity counters when a colour or lane becomes busy or idle.
-func (c *Client) edge(channel string, color Color) {
+// onActivityChange is called by the activity counters when a colour or lane becomes busy or idle.
+func (c *Client) onActivityChange(channel string, color Color) {
 	if ch := c.Rules().Channel(channel); ch != nil && ch.Closing(color) {
 		poke(c.report)
 	}

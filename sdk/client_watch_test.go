@@ -72,9 +72,9 @@ func TestRefusedDocuments(t *testing.T) {
 	}
 }
 
-// TestBackToWhatIsFollowed: if the followed text of a channel or of the index is restored, the
+// TestReturnToFollowedDocument: if the followed text of a channel or of the index is restored, the
 // problem ends, even if the push is lost.
-func TestBackToWhatIsFollowed(t *testing.T) {
+func TestReturnToFollowedDocument(t *testing.T) {
 	for _, lost := range []bool{false, true} {
 		for _, dataID := range []string{IndexDataID, ChannelDataID("shop")} {
 			t.Run(fmt.Sprintf("%s lost=%v", dataID, lost), func(t *testing.T) {

@@ -33,21 +33,21 @@ func (c *Client) recheck() {
 		if len(is.Blind) == 0 && rules.Origin() == FromSource {
 			is.Converged = ch.Revision
 		}
-		is.Work = c.works(parts, ch)
+		is.Work = c.collectWork(parts, ch)
 		if is.Converged == ch.Revision {
 			reached = append(reached, ch)
 		}
 		now[ch.Name] = is
 		changed = changed || len(is.Blind) > 0 || was.Converged != is.Converged || was.Revision != is.Revision || !slices.Equal(was.Blind, is.Blind) ||
-			workEdge(ch, c.id.Color, was.Work, is.Work)
+			workChanged(ch, c.id.Color, was.Work, is.Work)
 	}
 	for _, p := range parts {
-		c.guard("part "+p.name, p.legacy.refresh)
+		c.callSafely("part "+p.name, p.legacy.refresh)
 	}
-	sights, keys := c.observe(parts, rules), c.addSections(&Report{}, parts)
+	observations, keys := c.observe(parts, rules), c.addSections(&Report{}, parts)
 	c.mu.Lock()
-	changed = changed || sights.tells(c.sights) || !slices.Equal(keys, c.sectionKeys)
-	c.progress, c.sights, c.sectionKeys = now, sights, keys
+	changed = changed || observations.isWorthReporting(c.observations) || !slices.Equal(keys, c.sectionKeys)
+	c.progress, c.observations, c.sectionKeys = now, observations, keys
 	for _, ch := range reached {
 		c.reached[ch.Name] = ch.Revision
 	}
@@ -60,7 +60,7 @@ func (c *Client) recheck() {
 func (c *Client) behind(parts []namedPart, ch *Channel) (blind []string) {
 	for _, p := range parts {
 		answered := false
-		c.guard("part "+p.name, func() {
+		c.callSafely("part "+p.name, func() {
 			blind = append(blind, p.part.Behind(ch)...)
 			answered = true
 		})
@@ -95,9 +95,9 @@ func (c *Client) HasConverged(channel string) bool {
 // maxRecent is the number of recently changed idle channels in a report.
 const maxRecent = 4
 
-// lately returns the idle channels that were published last, without the channels of the service
+// recentlyChanged returns the idle channels that were published last, without the channels of the service
 // itself. The sort is stable: channels published at the same time stay sorted by name.
-func lately(channels []*Channel, service string) []*Channel {
+func recentlyChanged(channels []*Channel, service string) []*Channel {
 	var others []*Channel
 	for _, ch := range channels {
 		if !ch.IsActive() && !ch.Has(service) {
@@ -132,18 +132,18 @@ func (c *Client) buildReport() (Report, []string) {
 	keys := c.addSections(&r, parts)
 	works := map[string][]Work{}
 	for _, ch := range rules.Channels() {
-		works[ch.Name] = c.works(parts, ch)
+		works[ch.Name] = c.collectWork(parts, ch)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	r.Leaving, r.Sights = c.closing, c.sights
+	r.Leaving, r.Sights = c.closing, c.observations
 	for _, p := range c.parts {
 		if !slices.Contains(r.Caps, p.name) {
 			r.Caps = append(r.Caps, p.name)
 		}
 	}
 	r.InLanes = c.inClosingLanes(rules)
-	recent := lately(rules.Channels(), c.id.Service)
+	recent := recentlyChanged(rules.Channels(), c.id.Service)
 	for _, ch := range rules.Channels() {
 		p := c.progress[ch.Name]
 		if p.Converged != ch.Revision {
@@ -172,8 +172,8 @@ func (c *Client) buildReport() (Report, []string) {
 func (c *Client) reportLoop(ctx context.Context) {
 	var sent Report
 	var sentKeys []string
-	seq, owed := int64(0), false // owed: the last report failed and must be sent again
-	spent := map[string]spending{}
+	seq, mustResend := int64(0), false // owed: the last report failed and must be sent again
+	spent := map[string]reportBudget{}
 	failing := outage{began: "bluegreen: agent report failed", ended: "bluegreen: agent reports get through again"}
 	for {
 		select {
@@ -184,26 +184,26 @@ func (c *Client) reportLoop(ctx context.Context) {
 		if c.Rules().Origin() == NotLoaded {
 			continue // the first rules trigger a report; only they define the delay
 		}
-		if !c.spread(ctx) {
+		if !c.awaitReportDelay(ctx) {
 			return
 		}
 		now, keys := c.buildReport()
-		if seq > 0 && !owed && !worthSending(&sent, &now, spent, c.Rules()) && slices.Equal(keys, sentKeys) {
+		if seq > 0 && !mustResend && !worthSending(&sent, &now, spent, c.Rules()) && slices.Equal(keys, sentKeys) {
 			continue
 		}
-		owed = true
+		mustResend = true
 		now.Seq = seq + 1
 		if err := c.cfg.reporter.Report(ctx, now); err != nil {
 			c.stats.reportErrors.Add(1)
-			failing.note(c, &c.links.Reporter, err)
+			failing.record(c, &c.links.Reporter, err)
 			if !pause.For(ctx, time.Second) {
 				return
 			}
 			poke(c.report)
 			continue
 		}
-		failing.note(c, &c.links.Reporter, nil)
-		seq, sent, sentKeys, owed = now.Seq, now, keys, false
+		failing.record(c, &c.links.Reporter, nil)
+		seq, sent, sentKeys, mustResend = now.Seq, now, keys, false
 		c.mu.Lock()
 		c.reported = now.At
 		c.mu.Unlock()
@@ -215,10 +215,10 @@ func (c *Client) reportLoop(ctx context.Context) {
 	}
 }
 
-// spread waits for the random delay before a report, or until Shutdown begins. If new rules
-// define a shorter maximum delay, the wait restarts with that. spread returns false if the
+// awaitReportDelay waits for the random delay before a report, or until Shutdown begins. If new rules
+// define a shorter maximum delay, the wait restarts with that. awaitReportDelay returns false if the
 // context has ended.
-func (c *Client) spread(ctx context.Context) bool {
+func (c *Client) awaitReportDelay(ctx context.Context) bool {
 	bound := c.Rules().reportJitter()
 	t := time.NewTimer(c.cfg.jitter(bound))
 	defer t.Stop()
@@ -247,24 +247,24 @@ const (
 	blindEvery = time.Minute
 )
 
-// spending records the reports sent for a channel in addition to its convergence.
-type spending struct {
-	revision int64
-	edges    int
-	blindAt  time.Time
-	loudAt   time.Time // last report because of logged errors or warnings
+// reportBudget records the reports sent for a channel in addition to its convergence.
+type reportBudget struct {
+	revision    int64
+	edges       int
+	blindAt     time.Time
+	logReportAt time.Time // last report because of logged errors or warnings
 }
 
 // worthSending reports whether now contains a change that control waits for, compared with sent, or
 // a changed load that is due.
-func worthSending(sent, now *Report, spent map[string]spending, rules *Rules) bool {
+func worthSending(sent, now *Report, spent map[string]reportBudget, rules *Rules) bool {
 	worth := sent.Origin != now.Origin || sent.Leaving != now.Leaving || now.Index != 0 && sent.Index != now.Index ||
-		!slices.Equal(sent.Problems, now.Problems) || now.tells(sent.Sights) || !slices.Equal(sent.Caps, now.Caps) || !slices.Equal(sent.InLanes, now.InLanes)
+		!slices.Equal(sent.Problems, now.Problems) || now.isWorthReporting(sent.Sights) || !slices.Equal(sent.Caps, now.Caps) || !slices.Equal(sent.InLanes, now.InLanes)
 	for _, is := range now.Channels {
 		was, _ := sent.Of(is.Channel)
 		s := spent[is.Channel]
 		if s.revision != is.Revision {
-			s = spending{revision: is.Revision, loudAt: s.loudAt}
+			s = reportBudget{revision: is.Revision, logReportAt: s.logReportAt}
 		}
 		converged := is.Converged == is.Revision
 		switch {
@@ -273,13 +273,13 @@ func worthSending(sent, now *Report, spent map[string]spending, rules *Rules) bo
 		case !converged && (was.Revision != is.Revision || !slices.Equal(was.Blind, is.Blind)) && (s.blindAt.IsZero() || now.At.Sub(s.blindAt) >= blindEvery):
 			s.blindAt = now.At
 			worth = true
-		case s.edges < edgeBudget && (edge(rules.Channel(is.Channel), was, is) || workEdge(rules.Channel(is.Channel), now.Identity.Color, was.Work, is.Work)):
+		case s.edges < edgeBudget && (activityChanged(rules.Channel(is.Channel), was, is) || workChanged(rules.Channel(is.Channel), now.Identity.Color, was.Work, is.Work)):
 			s.edges++
 			worth = true
 		case converged && is.Load.Peak > 0 && was.Load.Revision != is.Revision && is.Load.Revision == is.Revision && !anyClosing(rules.Channel(is.Channel)):
 			worth = true
-		case loud(was.Load, is.Load) && (s.loudAt.IsZero() || now.At.Sub(s.loudAt) >= loudEvery):
-			s.loudAt = now.At
+		case logCountsDiffer(was.Load, is.Load) && (s.logReportAt.IsZero() || now.At.Sub(s.logReportAt) >= logReportInterval):
+			s.logReportAt = now.At
 			worth = true
 		case was.Load != is.Load && now.At.Sub(sent.At) >= rules.loadPace():
 			worth = true
@@ -289,11 +289,13 @@ func worthSending(sent, now *Report, spent map[string]spending, rules *Rules) bo
 	return worth
 }
 
-// loudEvery is the minimum time between two reports that differ only in logged errors and
+// logReportInterval is the minimum time between two reports that differ only in logged errors and
 // warnings. A process that logs neither sends no such reports.
-const loudEvery = time.Minute
+const logReportInterval = time.Minute
 
-func loud(was, is Load) bool { return was.Errors != is.Errors || was.Warnings != is.Warnings }
+func logCountsDiffer(was, is Load) bool {
+	return was.Errors != is.Errors || was.Warnings != is.Warnings
+}
 
 // anyClosing reports whether a colour of the channel is being drained. In that case the limited
 // reports are reserved for its in-flight requests.
@@ -301,8 +303,8 @@ func anyClosing(ch *Channel) bool {
 	return ch == nil || ch.Closing(Blue) || ch.Closing(Green)
 }
 
-// edge reports whether a closing colour has become idle or busy since the last report.
-func edge(ch *Channel, was, is ChannelReport) bool {
+// activityChanged reports whether a closing colour has become idle or busy since the last report.
+func activityChanged(ch *Channel, was, is ChannelReport) bool {
 	for _, color := range Colors {
 		if ch == nil || !ch.Closing(color) {
 			continue

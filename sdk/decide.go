@@ -131,7 +131,7 @@ func (r *Rules) Decide(caller Caller, service string, req Request, live Live) De
 		d = c.decide(req)
 		d.Reason = Late
 	}
-	return correct(d, c.Channel, caller, live)
+	return applyWhenEmpty(d, c.Channel, caller, live)
 }
 
 // decideIdle handles a service that belongs to no active channel. It follows a carried decision
@@ -143,7 +143,7 @@ func (r *Rules) decideIdle(service string, req Request, live Live) Decision {
 	for _, ch := range r.idle[service] {
 		if d, found := Find(req.Carried, ch.Name); found && d.Revision > ch.Revision {
 			d.Reason, d.From = Carried, d.Color
-			return correct(d, ch, Caller{}, live)
+			return applyWhenEmpty(d, ch, Caller{}, live)
 		}
 	}
 	return Decision{}
@@ -225,8 +225,8 @@ func (c *compiled) decide(req Request) Decision {
 	d := Decision{Channel: c.Name, Revision: c.Revision, Reason: ByShare}
 	d.Color = split(uint32(mix(uint64(req.Seed)^c.salt)>>32), c.Share)
 	if c.asks && (req.Attributes != nil || len(c.entry) > 0) {
-		asked := req.asked()
-		color, reason, ignored := c.ask(&asked)
+		asked := req.conditionInput()
+		color, reason, ignored := c.decideByAttributes(&asked)
 		if d.Ignored = ignored; color != Neutral {
 			d.Color, d.Reason = color, reason
 		}
@@ -235,8 +235,8 @@ func (c *compiled) decide(req Request) Decision {
 	return d
 }
 
-// ask decides by the attributes of the request. It returns Neutral if they do not decide it.
-func (c *compiled) ask(asked *condition.Request) (color Color, reason Reason, ignored Ignored) {
+// decideByAttributes decides by the attributes of the request. It returns Neutral if they do not decide it.
+func (c *compiled) decideByAttributes(asked *condition.Request) (color Color, reason Reason, ignored Ignored) {
 	var seen condition.Values
 	if len(c.passes.guests) > 0 {
 		if text, ok := seen.Read(asked, c.passes.shown); ok {
@@ -259,8 +259,8 @@ func (c *compiled) ask(asked *condition.Request) (color Color, reason Reason, ig
 	return Neutral, ByShare, ignored
 }
 
-// correct defines the result of a call if its decided colour is not live.
-func correct(d Decision, ch *Channel, caller Caller, live Live) Decision {
+// applyWhenEmpty defines the result of a call if its decided colour is not live.
+func applyWhenEmpty(d Decision, ch *Channel, caller Caller, live Live) Decision {
 	newer := d.Revision > ch.Revision // the deciding process had newer rules than this one
 	isLive := func(c Color) bool { return live.Has(c) && (newer || ch.StageOf(c) >= Registered) }
 	other := d.Color.Other()

@@ -82,7 +82,7 @@ func TestDecideRules(t *testing.T) {
 	}
 }
 
-func TestCorrectionLeavesWhatIsCarried(t *testing.T) {
+func TestCorrectionKeepsCarriedDecision(t *testing.T) {
 	r := rulesOf(channel())
 	trail := carried(Blue, 1)
 	if d := r.Decide(Caller{Service: "gateway"}, "payment", Request{Carried: trail}, LiveOf(Green)); d.Color != Green {

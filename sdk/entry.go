@@ -165,7 +165,7 @@ func (r *Rules) ExplainEntry(channel string, req Request) []EntryView {
 	if i < 0 {
 		return nil
 	}
-	c, asked := r.active[i], req.asked()
+	c, asked := r.active[i], req.conditionInput()
 	views := make([]EntryView, len(c.entry))
 	for i, e := range c.entry {
 		_, name, _ := strings.Cut(string(e.reason), ":")
@@ -180,8 +180,8 @@ func (r *Rules) ExplainEntry(channel string, req Request) []EntryView {
 	return append(views, c.explainRings(&asked)...)
 }
 
-// asked returns the request in the form that conditions take.
-func (req *Request) asked() condition.Request {
+// conditionInput returns the request in the form that conditions take.
+func (req *Request) conditionInput() condition.Request {
 	return condition.Request{Attributes: req.Attributes, Seed: uint32(req.Seed), Now: req.Now}
 }
 
@@ -248,5 +248,5 @@ func ReviewChannel(doc string, now time.Time) (*Channel, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ch, at(root, ch.Review(now))
+	return ch, addLineNumbers(root, ch.Review(now))
 }

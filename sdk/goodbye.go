@@ -57,7 +57,7 @@ func readGoodbyes(dataID, text string) (*goodbyes, error) {
 // SaidGoodbye returns the boot IDs of the processes that recorded an orderly shutdown. load
 // returns a document of the rules' source, or "" if it does not exist. If some documents cannot
 // be read, SaidGoodbye returns an error and the boot IDs that it found in the others.
-func SaidGoodbye(ctx context.Context, load func(ctx context.Context, dataID string) (string, error), boots []string) (said []string, err error) {
+func SaidGoodbye(ctx context.Context, load func(ctx context.Context, dataID string) (string, error), boots []string) (found []string, err error) {
 	documents := map[string]*goodbyes{}
 	var errs []error
 	for _, boot := range boots {
@@ -73,10 +73,10 @@ func SaidGoodbye(ctx context.Context, load func(ctx context.Context, dataID stri
 			}
 		}
 		if g := documents[id]; g != nil && slices.Contains(g.Boots, boot) {
-			said = append(said, boot)
+			found = append(found, boot)
 		}
 	}
-	return said, errors.Join(errs...)
+	return found, errors.Join(errs...)
 }
 
 // notebook is a source that processes can write to, such as sdk/nacos.Nacos.
@@ -85,23 +85,23 @@ type notebook interface {
 	Publish(ctx context.Context, dataID, content, old string) error
 }
 
-// noteGoodbye writes the process's boot ID to the source if control could miss the process. A
+// recordGoodbye writes the process's boot ID to the source if control could miss the process. A
 // failure does not fail the shutdown: without the note, an operator must confirm that the process
 // is dead.
-func (c *Client) noteGoodbye(ctx context.Context) {
+func (c *Client) recordGoodbye(ctx context.Context) {
 	notes, ok := c.source.(notebook)
 	if !ok || c.cfg.reporter == nil || !slices.ContainsFunc(c.Rules().Channels(), (*Channel).IsActive) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, noteLimit)
 	defer cancel()
-	err := c.bounded(ctx, hook{name: "goodbye", stop: func(ctx context.Context) error { return note(ctx, notes, c.id.Boot) }}, 0)
+	err := c.runHookWithLimit(ctx, hook{name: "goodbye", stop: func(ctx context.Context) error { return publishGoodbye(ctx, notes, c.id.Boot) }}, 0)
 	if err != nil {
 		c.cfg.logger.Warn("bluegreen: the end of this process is not noted: a release may take it for lost", "boot", c.id.Boot, "error", err)
 	}
 }
 
-func note(ctx context.Context, notes notebook, boot string) error {
+func publishGoodbye(ctx context.Context, notes notebook, boot string) error {
 	publish := notes.Publish
 	if n, ok := notes.(interface {
 		Swap(ctx context.Context, dataID, content, old string) error

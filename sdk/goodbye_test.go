@@ -77,12 +77,12 @@ func TestGoodbyeIsNoted(t *testing.T) {
 				if err := c.Shutdown(t.Context()); err != nil {
 					t.Errorf("Shutdown: %v", err)
 				}
-				if took := time.Since(began); took > noteLimit+patience {
+				if took := time.Since(began); took > noteLimit+shutdownGrace {
 					t.Errorf("Shutdown took %v", took)
 				}
-				said, err := SaidGoodbye(t.Context(), source.Load, []string{"b0", "b1"})
-				if err != nil || slices.Contains(said, "b0") || slices.Contains(said, "b1") != tt.noted {
-					t.Errorf("SaidGoodbye = %v, %v; want b1 %t", said, err, tt.noted)
+				found, err := SaidGoodbye(t.Context(), source.Load, []string{"b0", "b1"})
+				if err != nil || slices.Contains(found, "b0") || slices.Contains(found, "b1") != tt.noted {
+					t.Errorf("SaidGoodbye = %v, %v; want b1 %t", found, err, tt.noted)
 				}
 				if got := log.count("is not noted"); got != tt.warned {
 					t.Errorf("%d warnings, want %d", got, tt.warned)
@@ -105,7 +105,7 @@ func TestGoodbyesAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	source.Put(goodbyeID("b1"), text)
-	if err := note(t.Context(), source, "b1"); err != nil {
+	if err := publishGoodbye(t.Context(), source, "b1"); err != nil {
 		t.Fatal(err)
 	}
 	text, _ = source.Load(t.Context(), goodbyeID("b1"))
@@ -118,7 +118,7 @@ func TestGoodbyesAreBounded(t *testing.T) {
 		other = fmt.Sprint("b", i)
 	}
 	source.Put(goodbyeID(other), "{")
-	if said, err := SaidGoodbye(t.Context(), source.Load, []string{other, "b1"}); err == nil || !slices.Equal(said, []string{"b1"}) {
-		t.Errorf("SaidGoodbye = %v, %v; want b1 and an error for the other document", said, err)
+	if found, err := SaidGoodbye(t.Context(), source.Load, []string{other, "b1"}); err == nil || !slices.Equal(found, []string{"b1"}) {
+		t.Errorf("SaidGoodbye = %v, %v; want b1 and an error for the other document", found, err)
 	}
 }

@@ -68,7 +68,7 @@ func TestEntryEnds(t *testing.T) {
 	}
 }
 
-func TestWhatIsIgnoredIsTold(t *testing.T) {
+func TestIgnoredRulesAreReported(t *testing.T) {
 	staff := EntryRule{Name: "staff", Color: Blue, When: []Condition{{Not: &Condition{Attribute: "city", In: []string{"x"}}}}}
 	lucky := EntryRule{Name: "lucky", Color: Green, When: []Condition{{Chance: 100}}}
 	r := rulesOf(channel(entries(staff, lucky)))

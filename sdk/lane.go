@@ -113,7 +113,7 @@ func (r *Rules) EnterLane(caller Caller, req Request) (name string, ignored Igno
 	if req.Lane != "" || len(r.lanes.all) == 0 || req.Attributes == nil {
 		return firstOf(req.Lane, caller.Lane), 0
 	}
-	asked, seen := req.asked(), condition.Values{}
+	asked, seen := req.conditionInput(), condition.Values{}
 	if r.index.Settings.LaneHeader != "" {
 		if want, ok := seen.Read(&asked, r.lanes.header); ok && want != "" {
 			if l := r.lanes.all[want]; l != nil && !l.Closing {
@@ -212,7 +212,7 @@ func (ix *Index) validateLanes(v *validator) {
 		}
 		_, there := ix.Lanes[l.Parent]
 		v.check(there || l.Parent == "", field+".parent", "there is no lane %q", l.Parent)
-		v.check(!ix.descends(name), field+".parent", "%q is, over its parents, its own parent", name)
+		v.check(!ix.hasCycle(name), field+".parent", "%q is, over its parents, its own parent", name)
 		for i := range l.When {
 			at := fmt.Sprintf("%s.when[%d]", field, i)
 			l.When[i].Validate(func(below string, err error) { v.check(false, strings.TrimSuffix(at+"."+below, "."), "%v", err) })
@@ -223,8 +223,8 @@ func (ix *Index) validateLanes(v *validator) {
 // taken lists headers that have another meaning.
 var taken = []string{"authorization", "baggage", "bluegreen", "connection", "content-length", "content-type", "cookie", "host", "traceparent", "tracestate"}
 
-// descends reports whether a lane is its own ancestor.
-func (ix *Index) descends(name string) bool {
+// hasCycle reports whether a lane is its own ancestor.
+func (ix *Index) hasCycle(name string) bool {
 	at := ix.Lanes[name].Parent
 	for range ix.Lanes {
 		if at == name {

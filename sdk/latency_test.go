@@ -55,21 +55,21 @@ func TestP99(t *testing.T) {
 }
 
 // After a change of the rules, the percentiles contain only requests that were timed after it.
-func TestP99BeginsAnewWithTheRules(t *testing.T) {
+func TestP99RestartsWithNewRules(t *testing.T) {
 	m, c := &meter{}, &Counter{}
-	look := func(revision int64, took time.Duration) time.Duration {
-		for range looksPerBucket + 1 {
+	sample := func(revision int64, took time.Duration) time.Duration {
+		for range samplesPerBucket + 1 {
 			for range minTimed {
 				c.Took(took)
 			}
-			m.look(c.counts(), time.Second, revision)
+			m.addSample(c.counts(), time.Second, revision)
 		}
 		return m.load.P99
 	}
-	if got := look(1, time.Second); got < time.Second || got > 1300*time.Millisecond {
+	if got := sample(1, time.Second); got < time.Second || got > 1300*time.Millisecond {
 		t.Errorf("p99 %v, want a second", got)
 	}
-	if got := look(2, time.Millisecond); got > 2*time.Millisecond {
+	if got := sample(2, time.Millisecond); got > 2*time.Millisecond {
 		t.Errorf("p99 %v, want a millisecond", got)
 	}
 }

@@ -35,18 +35,18 @@ func locationOf(v any) string {
 	return ""
 }
 
-// maxSaid is the maximum number of errors that are logged in one outage.
-const maxSaid = 8
+// maxLogged is the maximum number of errors that are logged in one outage.
+const maxLogged = 8
 
 // outage logs the start and the end of an outage, and each distinct error only once. One
 // goroutine owns it; Client.mu guards the link that it updates.
 type outage struct {
 	began, ended string          // log messages
-	said         map[string]bool // error texts that were logged in this outage
+	logged       map[string]bool // error texts that were logged in this outage
 }
 
-// note records the result of a request; nil ends an outage.
-func (o *outage) note(c *Client, link *Link, err error) {
+// record records the result of a request; nil ends an outage.
+func (o *outage) record(c *Client, link *Link, err error) {
 	c.mu.Lock()
 	before := *link
 	link.Err = err
@@ -58,34 +58,34 @@ func (o *outage) note(c *Client, link *Link, err error) {
 	}
 	c.mu.Unlock()
 	if err == nil {
-		if o.said != nil {
-			c.cfg.logger.Info(o.ended, where(before.Location, slog.Duration("after", time.Since(before.Since)))...)
+		if o.logged != nil {
+			c.cfg.logger.Info(o.ended, logAttrs(before.Location, slog.Duration("after", time.Since(before.Since)))...)
 		}
-		o.said = nil
+		o.logged = nil
 		return
 	}
 	text := err.Error()
-	if o.said[text] || len(o.said) >= maxSaid {
+	if o.logged[text] || len(o.logged) >= maxLogged {
 		return
 	}
-	if o.said == nil {
-		o.said = map[string]bool{}
+	if o.logged == nil {
+		o.logged = map[string]bool{}
 	}
-	o.said[text] = true
-	c.cfg.logger.Warn(o.began, where(before.Location, slog.String("error", text))...)
+	o.logged[text] = true
+	c.cfg.logger.Warn(o.began, logAttrs(before.Location, slog.String("error", text))...)
 }
 
-// where returns the log attributes: the location, if there is one, and then a.
-func where(location string, a slog.Attr) []any {
+// logAttrs returns the log attributes: the location, if there is one, and then a.
+func logAttrs(location string, a slog.Attr) []any {
 	if location == "" {
 		return []any{a}
 	}
 	return []any{slog.String("location", location), a}
 }
 
-// noteSource records the result of the last read of the source.
-func (c *Client) noteSource(err error) {
-	c.sourceOutage.note(c, &c.links.Source, err)
+// recordSourceResult records the result of the last read of the source.
+func (c *Client) recordSourceResult(err error) {
+	c.sourceOutage.record(c, &c.links.Source, err)
 	empty := c.state.indexRead && c.state.index.text == "" && c.state.index.problem == nil
 	c.mu.Lock()
 	was := c.links.Empty
@@ -94,6 +94,6 @@ func (c *Client) noteSource(err error) {
 	c.mu.Unlock()
 	if empty && !was {
 		c.cfg.logger.Warn("bluegreen: there is no index of rules; no channel is active",
-			where(location, slog.String("document", IndexDataID))...)
+			logAttrs(location, slog.String("document", IndexDataID))...)
 	}
 }

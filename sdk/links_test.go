@@ -16,7 +16,7 @@ func (placed) Location() string { return "there:8848" }
 
 // Source errors are logged when they change, not at each retry, with the error and the location.
 // Links returns them too.
-func TestSourceOutageIsSaidOnce(t *testing.T) {
+func TestSourceOutageIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, channel())
 		w.source.SetError(errDown)
@@ -26,7 +26,7 @@ func TestSourceOutageIsSaidOnce(t *testing.T) {
 		}
 		w.client = c
 		defer w.stop()
-		said := func(text string, want int) {
+		found := func(text string, want int) {
 			t.Helper()
 			synctest.Wait()
 			if got := w.log.count(text); got != want {
@@ -35,8 +35,8 @@ func TestSourceOutageIsSaidOnce(t *testing.T) {
 		}
 		began := time.Now()
 		time.Sleep(time.Hour)
-		said("the rules cannot be read", 1)
-		said("location=there:8848 error=\"source is down\"", 1)
+		found("the rules cannot be read", 1)
+		found("location=there:8848 error=\"source is down\"", 1)
 		if l := c.Links().Source; l.Location != "there:8848" || !errors.Is(l.Err, errDown) || l.Since.Sub(began) > time.Second {
 			t.Errorf("source %+v, want down since the start", l)
 		}
@@ -44,18 +44,18 @@ func TestSourceOutageIsSaidOnce(t *testing.T) {
 		time.Sleep(time.Minute)
 		w.source.SetError(errDown) // this error was already logged in this outage
 		time.Sleep(time.Minute)
-		said("the rules cannot be read", 2)
-		said("another reason", 1)
+		found("the rules cannot be read", 2)
+		found("another reason", 1)
 
 		w.source.SetError(nil)
 		time.Sleep(time.Minute)
-		said("the rules can be read again", 1)
+		found("the rules can be read again", 1)
 		if l := c.Links().Source; l.Err != nil || !l.Since.IsZero() || l.Location != "there:8848" {
 			t.Errorf("source %+v, want it well", l)
 		}
 		w.source.SetError(errDown)
 		time.Sleep(time.Hour)
-		said("the rules cannot be read", 3) // a new outage logs the error again
+		found("the rules cannot be read", 3) // a new outage logs the error again
 	})
 }
 
@@ -82,7 +82,7 @@ func TestChannelThatCannotBeReadIsNamed(t *testing.T) {
 }
 
 // A source without an index is a sign of a wrong namespace.
-func TestNoIndexIsSaid(t *testing.T) {
+func TestMissingIndexIsLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t)
 		w.source.Put(IndexDataID, "")
@@ -100,7 +100,7 @@ func TestNoIndexIsSaid(t *testing.T) {
 	})
 }
 
-func TestWatchErrorIsSaidOnce(t *testing.T) {
+func TestWatchErrorIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, channel())
 		w.source.set(func() { w.source.blind = true })
@@ -128,7 +128,7 @@ func (r *brokenReporter) Close(context.Context) error { return nil }
 func (r *brokenReporter) Location() string            { return "reports:1" }
 func (r *brokenReporter) set(err error)               { r.mu.Lock(); defer r.mu.Unlock(); r.err = err }
 
-func TestReportOutageIsSaidOnce(t *testing.T) {
+func TestReportOutageIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, channel())
 		reporter := &brokenReporter{err: errDown}

@@ -46,33 +46,33 @@ func listsOf(when []Condition, into map[string]bool) {
 	})
 }
 
-// heldList is the state of a list. good is the last valid version; it stays in use if a later one
+// listState is the state of a list. good is the last valid version; it stays in use if a later one
 // is invalid.
-type heldList struct {
+type listState struct {
 	good    *condition.List
 	problem error
 	tried   int64 // revision of the list in the index when the list was last loaded
 }
 
-func (s *ruleState) list(name string) *heldList {
+func (s *ruleState) list(name string) *listState {
 	h := s.lists[name]
 	if h == nil {
-		h = &heldList{}
+		h = &listState{}
 		s.lists[name] = h
 	}
 	return h
 }
 
-// blameList records why a list cannot be read.
-func (s *ruleState) blameList(name string, err error) { s.blame(&s.list(name).problem, err) }
+// setListProblem records why a list cannot be read.
+func (s *ruleState) setListProblem(name string, err error) { s.setProblem(&s.list(name).problem, err) }
 
 // setList checks the document of a list and keeps it if it is valid.
 func (s *ruleState) setList(name, text string) {
 	h := s.list(name)
-	l, err := judgeList(name, text, h.good)
+	l, err := nextList(name, text, h.good)
 	switch {
 	case err != nil:
-		s.blame(&h.problem, err)
+		s.setProblem(&h.problem, err)
 	case l != h.good:
 		h.good, h.problem = l, nil
 		s.version++
@@ -82,7 +82,7 @@ func (s *ruleState) setList(name, text string) {
 	}
 }
 
-func judgeList(name, text string, have *condition.List) (*condition.List, error) {
+func nextList(name, text string, have *condition.List) (*condition.List, error) {
 	if text == "" {
 		return nil, ErrGone
 	}
@@ -167,7 +167,7 @@ func (c *Client) readLists(ctx context.Context, poll bool) {
 		c.follower.Watch(ListDataID(name))
 		text, err := c.load(ctx, ListDataID(name))
 		if err != nil {
-			c.state.blameList(name, err)
+			c.state.setListProblem(name, err)
 			continue
 		}
 		c.state.setList(name, text)
@@ -175,8 +175,8 @@ func (c *Client) readLists(ctx context.Context, poll bool) {
 	}
 }
 
-// judgeLists applies the pushed lists.
-func (s *ruleState) judgeLists(inbox map[string][]string) {
+// applyLists applies the pushed lists.
+func (s *ruleState) applyLists(inbox map[string][]string) {
 	for dataID, texts := range inbox {
 		if name, ok := strings.CutPrefix(dataID, ListPrefix); ok && s.lists[name] != nil {
 			s.setList(name, texts[len(texts)-1])

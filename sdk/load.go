@@ -6,28 +6,28 @@ import (
 	"time"
 )
 
-// The counters are sampled every lookEvery. A bucket consists of looksPerBucket samples. The rates
+// The counters are sampled every sampleInterval. A bucket consists of samplesPerBucket samples. The rates
 // of requests are means over the last rateBuckets under the newest rules. Log entries and failed
 // requests are summed over the last logBuckets.
 const (
-	lookEvery      = time.Second
-	looksPerBucket = 5
-	rateBuckets    = 6
-	logBuckets     = 12
+	sampleInterval   = time.Second
+	samplesPerBucket = 5
+	rateBuckets      = 6
+	logBuckets       = 12
 )
 
 // meter calculates the load of one channel from samples of its counters. It does not read the
 // counters or the clock itself.
 type meter struct {
-	last    counts // at the start of the current bucket
-	looks   int
-	fresh   int   // buckets since the rules changed
-	rules   int64 // revision of the rules
-	flights int64 // sum of the in-flight requests in the samples of the bucket
-	span    time.Duration
-	buckets []bucket // the last ones, oldest first
-	tell    int      // number of further buckets that trigger a report, because log entries were counted
-	load    Load
+	last        counts // at the start of the current bucket
+	samples     int
+	fresh       int   // buckets since the rules changed
+	rules       int64 // revision of the rules
+	flights     int64 // sum of the in-flight requests in the samples of the bucket
+	span        time.Duration
+	buckets     []bucket // the last ones, oldest first
+	reportsLeft int      // number of further buckets that trigger a report, because log entries were counted
+	load        Load
 }
 
 // counts contains the values of a [Counter] at one time.
@@ -58,22 +58,22 @@ func (c *Counter) counts() (n counts) {
 	return n
 }
 
-// look adds a sample, which was taken the duration after the previous one. It reports whether the
+// addSample adds a sample, which was taken the duration after the previous one. It reports whether the
 // sample has completed a bucket and thus updated the load.
-func (m *meter) look(now counts, after time.Duration, revision int64) bool {
+func (m *meter) addSample(now counts, after time.Duration, revision int64) bool {
 	if was := m.rules; was != revision {
 		m.rules = revision
 		if was != 0 { // log entries and failed requests continue, everything else starts again
 			m.last.starts, m.last.drawn, m.last.took = now.starts, now.drawn, now.took
-			m.looks, m.flights, m.span, m.fresh = 0, 0, 0, 0
+			m.samples, m.flights, m.span, m.fresh = 0, 0, 0, 0
 			return false
 		}
 	}
-	m.looks, m.flights, m.span = m.looks+1, m.flights+now.inFlight, m.span+after
-	if m.looks < looksPerBucket || m.span <= 0 {
+	m.samples, m.flights, m.span = m.samples+1, m.flights+now.inFlight, m.span+after
+	if m.samples < samplesPerBucket || m.span <= 0 {
 		return false
 	}
-	b := bucket{inFlight: float64(m.flights) / float64(m.looks)}
+	b := bucket{inFlight: float64(m.flights) / float64(m.samples)}
 	if now.took != m.last.took {
 		took := now.took
 		took.add(&m.last.took, -1)
@@ -86,7 +86,7 @@ func (m *meter) look(now counts, after time.Duration, revision int64) bool {
 		b.failed = b.failed.With(color, now.failed.Of(color)-m.last.failed.Of(color))
 		b.warnings = b.warnings.With(color, now.warnings.Of(color)-m.last.warnings.Of(color))
 	}
-	m.last, m.looks, m.flights, m.span = now, 0, 0, 0
+	m.last, m.samples, m.flights, m.span = now, 0, 0, 0
 	m.fresh = min(m.fresh+1, rateBuckets)
 	m.buckets = append(m.buckets[max(0, len(m.buckets)-logBuckets+1):], b)
 	m.load = Load{Revision: revision, Peak: max(m.load.Peak, b.started.Blue+b.started.Green), PeakInFlight: max(m.load.PeakInFlight, b.inFlight)}
@@ -115,14 +115,14 @@ func (m *meter) look(now counts, after time.Duration, revision int64) bool {
 
 // restart begins a new bucket after a time without samples.
 func (m *meter) restart(now counts) {
-	*m = meter{last: now, tell: m.tell, load: m.load}
+	*m = meter{last: now, reportsLeft: m.reportsLeft, load: m.load}
 }
 
 // loadLoop measures the load of the active channels. While no channel is active, it waits for new
 // rules.
 func (c *Client) loadLoop(ctx context.Context) {
 	meters, last := map[string]*meter{}, time.Now()
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(sampleInterval)
 	defer tick.Stop()
 	for {
 		changed := *c.changed.Load()
@@ -133,7 +133,7 @@ func (c *Client) loadLoop(ctx context.Context) {
 				return
 			case <-changed:
 			}
-			tick.Reset(lookEvery)
+			tick.Reset(sampleInterval)
 			last = time.Now()
 			continue
 		}
@@ -154,7 +154,7 @@ func (c *Client) measure(meters map[string]*meter, after time.Duration) {
 		m := meters[ch.Name]
 		if !ch.IsActive() {
 			if m != nil {
-				m.looks = -1
+				m.samples = -1
 			}
 			continue
 		}
@@ -163,21 +163,21 @@ func (c *Client) measure(meters map[string]*meter, after time.Duration) {
 			m = &meter{} // starts at 0, like the counters
 			meters[ch.Name] = m
 		}
-		if m.looks < 0 {
+		if m.samples < 0 {
 			m.restart(now)
 			continue
 		}
-		if !m.look(now, after, ch.Revision) {
+		if !m.addSample(now, after, ch.Revision) {
 			continue
 		}
 		c.mu.Lock()
 		was := c.loads[ch.Name]
 		c.loads[ch.Name] = m.load
 		c.mu.Unlock()
-		if m.tell--; loud(was, m.load) {
-			m.tell = 2 * logBuckets // long enough to report also the end of the errors
+		if m.reportsLeft--; logCountsDiffer(was, m.load) {
+			m.reportsLeft = 2 * logBuckets // long enough to report also the end of the errors
 		}
-		if m.load.Peak > 0 && was.Revision != m.load.Revision || m.tell > 0 || was != m.load && c.isLoadDue() {
+		if m.load.Peak > 0 && was.Revision != m.load.Revision || m.reportsLeft > 0 || was != m.load && c.isLoadDue() {
 			poke(c.report)
 		}
 	}

@@ -12,25 +12,25 @@ func TestMeter(t *testing.T) {
 	m := &meter{}
 	m.restart(counts{starts: PerColor[int64]{Blue: 1000}})
 	n := counts{starts: PerColor[int64]{Blue: 1000}}
-	looks := func(blue, green, inFlight, errs int64) {
-		for range looksPerBucket {
+	samples := func(blue, green, inFlight, errs int64) {
+		for range samplesPerBucket {
 			n.starts.Blue += blue
 			n.starts.Green += green
 			n.errors.Green += errs
 			n.inFlight = inFlight
-			m.look(n, 2*time.Second, 7) // each sample comes after 2 s instead of 1 s
+			m.addSample(n, 2*time.Second, 7) // each sample comes after 2 s instead of 1 s
 		}
 	}
-	looks(20, 10, 4, 0)
+	samples(20, 10, 4, 0)
 	if want := (Load{Revision: 7, Started: PerColor[float64]{Blue: 10, Green: 5}, Peak: 15, InFlight: 4, PeakInFlight: 4}); m.load != want {
 		t.Errorf("got %+v, want %+v", m.load, want)
 	}
-	looks(0, 0, 0, 3)
+	samples(0, 0, 0, 3)
 	if want := (Load{Revision: 7, Started: PerColor[float64]{Blue: 5, Green: 2.5}, Peak: 15, InFlight: 2, PeakInFlight: 4, Errors: PerColor[int64]{Green: 15}}); m.load != want {
 		t.Errorf("got %+v, want %+v", m.load, want)
 	}
 	for range logBuckets {
-		looks(0, 0, 0, 0)
+		samples(0, 0, 0, 0)
 	}
 	if want := (Load{Revision: 7, Peak: 15, PeakInFlight: 4}); m.load != want {
 		t.Errorf("later %+v, want %+v", m.load, want)
@@ -39,29 +39,29 @@ func TestMeter(t *testing.T) {
 
 // After a change of the rules, the load contains only values that were measured under the new
 // revision. Logged errors are an exception.
-func TestMeterBeginsAnewWithTheRules(t *testing.T) {
+func TestMeterRestartsWithNewRules(t *testing.T) {
 	m, n := &meter{}, counts{}
-	look := func(revision, blue, green, drawn, errs int64) (full bool) {
+	sample := func(revision, blue, green, drawn, errs int64) (full bool) {
 		n.starts.Blue += blue
 		n.starts.Green += green
 		n.drawn.Green += drawn
 		n.errors.Blue += errs
-		return m.look(n, time.Second, revision)
+		return m.addSample(n, time.Second, revision)
 	}
-	for range looksPerBucket + 2 {
-		look(7, 100, 0, 50, 1)
+	for range samplesPerBucket + 2 {
+		sample(7, 100, 0, 50, 1)
 	}
-	if look(8, 60, 40, 50, 1) { // the rules changed during this second
+	if sample(8, 60, 40, 50, 1) { // the rules changed during this second
 		t.Error("a bucket of two revisions")
 	}
-	for i := range looksPerBucket {
-		if full := look(8, 10, 90, 50, 1); full != (i == looksPerBucket-1) {
+	for i := range samplesPerBucket {
+		if full := sample(8, 10, 90, 50, 1); full != (i == samplesPerBucket-1) {
 			t.Errorf("look %d: full %v", i, full)
 		}
 	}
 	want := Load{
 		Revision: 8, Started: PerColor[float64]{Blue: 10, Green: 90}, Drawn: PerColor[float64]{Green: 50}, Peak: 100,
-		Errors: PerColor[int64]{Blue: 2*looksPerBucket + 3},
+		Errors: PerColor[int64]{Blue: 2*samplesPerBucket + 3},
 	}
 	if m.load != want {
 		t.Errorf("got %+v, want %+v", m.load, want)
@@ -78,7 +78,7 @@ func TestPeakIsAtLeastTheMean(t *testing.T) {
 			n.starts.Green += rapid.Int64Range(0, 1000).Draw(t, "green")
 			n.inFlight = rapid.Int64Range(0, 100).Draw(t, "inFlight")
 			revision += rapid.Int64Range(0, 20).Draw(t, "publishes") / 20
-			m.look(n, time.Duration(rapid.IntRange(1, 3000).Draw(t, "ms"))*time.Millisecond, revision)
+			m.addSample(n, time.Duration(rapid.IntRange(1, 3000).Draw(t, "ms"))*time.Millisecond, revision)
 		}
 		if l := m.load; l.Started.Blue+l.Started.Green > l.Peak*(1+1e-9) || l.InFlight > l.PeakInFlight*(1+1e-9) {
 			t.Fatalf("%+v", l)
@@ -88,7 +88,7 @@ func TestPeakIsAtLeastTheMean(t *testing.T) {
 
 // A process that logs errors reports them about once a minute, and once more when they have
 // stopped.
-func TestErrorsAreTold(t *testing.T) {
+func TestErrorsAreReported(t *testing.T) {
 	reporting(t, 0, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
 		before, count := r.n(), w.client.Activity().Counter("shop")
 		count.LoggedError(Blue)
@@ -129,7 +129,7 @@ func TestLoadIsReportedSteadily(t *testing.T) {
 					time.Sleep(time.Second)
 				}
 				pace := loadEvery + loadDelays*jitter
-				slowest := pace + jitter + looksPerBucket*lookEvery
+				slowest := pace + jitter + samplesPerBucket*sampleInterval
 				if n, least, most := r.n()-before, int(time.Hour/slowest), int(time.Hour/pace); n < least || n > most+1 {
 					t.Errorf("%d reports in an hour, want %d to %d", n, least, most)
 				}
@@ -165,20 +165,20 @@ func TestFleetsReportSparingly(t *testing.T) {
 // in this time.
 func TestFailedRequestsAreCounted(t *testing.T) {
 	m, c := &meter{}, &Counter{}
-	look := func(revision int64, looks int) PerColor[int64] {
-		for range looks {
-			m.look(c.counts(), time.Second, revision)
+	sample := func(revision int64, samples int) PerColor[int64] {
+		for range samples {
+			m.addSample(c.counts(), time.Second, revision)
 		}
 		return m.load.Failed
 	}
 	c.Failed(Green)
 	c.Failed(Green)
-	look(1, 2)
+	sample(1, 2)
 	c.Failed(Blue)
-	if got := look(2, looksPerBucket+1); got != (PerColor[int64]{Blue: 1, Green: 2}) {
+	if got := sample(2, samplesPerBucket+1); got != (PerColor[int64]{Blue: 1, Green: 2}) {
 		t.Errorf("failed %+v, want 1 and 2", got)
 	}
-	if got := look(2, logBuckets*looksPerBucket); got != (PerColor[int64]{}) {
+	if got := sample(2, logBuckets*samplesPerBucket); got != (PerColor[int64]{}) {
 		t.Errorf("a minute later %+v, want none", got)
 	}
 }

@@ -11,18 +11,18 @@ import (
 type messenger struct {
 	scheduler
 
-	said Messages
+	messages Messages
 }
 
 func (m *messenger) Messages() Messages {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.said
+	return m.messages
 }
 
-func (m *messenger) say(c *Client, said Messages) {
+func (m *messenger) setMessages(c *Client, found Messages) {
 	m.mu.Lock()
-	m.said = said
+	m.messages = found
 	m.mu.Unlock()
 	c.Recheck()
 	synctest.Wait()
@@ -37,11 +37,11 @@ func TestMessagesAreReported(t *testing.T) {
 		w.client.AddPart(KindMQ, consumer)
 		time.Sleep(time.Second)
 		before := r.n()
-		consumer.say(w.client, Messages{Consumers: []Consumer{{Group: "stock", Topics: []string{"orders"}}, {Group: "audit", Topics: []string{"orders", "payments"}}}})
+		consumer.setMessages(w.client, Messages{Consumers: []Consumer{{Group: "stock", Topics: []string{"orders"}}, {Group: "audit", Topics: []string{"orders", "payments"}}}})
 		time.Sleep(time.Second)
 		w.reports(r, before, 1)
-		history.say(w.client, Messages{Epoch: 1, Revision: 3})
-		history.say(w.client, Messages{Epoch: 1, Revision: 3})
+		history.setMessages(w.client, Messages{Epoch: 1, Revision: 3})
+		history.setMessages(w.client, Messages{Epoch: 1, Revision: 3})
 		time.Sleep(time.Second)
 		w.reports(r, before, 2)
 		want := Messages{Epoch: 1, Revision: 3, Consumers: []Consumer{

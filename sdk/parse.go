@@ -88,7 +88,7 @@ func readInto(doc string, into interface{ Validate() error }, mode fields.Mode) 
 	if err != nil {
 		return err
 	}
-	return at(root, into.Validate())
+	return addLineNumbers(root, into.Validate())
 }
 
 func parseChannel(doc string, strict bool) (*Channel, error) {
@@ -103,13 +103,13 @@ func readChannel(doc string, strict bool) (*Channel, *yaml.Node, error) {
 		return nil, nil, err
 	}
 	if err := checkRequires(ch.APIVersion, ch.Requires); err != nil {
-		return nil, nil, at(root, err)
+		return nil, nil, addLineNumbers(root, err)
 	}
 	if ch.WhenEmpty == "" {
 		ch.WhenEmpty = UseOther
 	}
 	if err := ch.Validate(); err != nil {
-		return nil, nil, at(root, err)
+		return nil, nil, addLineNumbers(root, err)
 	}
 	return ch, root, nil
 }
@@ -127,10 +127,10 @@ func parseIndex(doc string, strict bool) (*Index, error) {
 		return nil, err
 	}
 	if err := checkRequires(ix.APIVersion, ix.Requires); err != nil {
-		return nil, at(root, err)
+		return nil, addLineNumbers(root, err)
 	}
 	if err := ix.Validate(); err != nil {
-		return nil, at(root, err)
+		return nil, addLineNumbers(root, err)
 	}
 	return ix, nil
 }
@@ -195,15 +195,15 @@ func checkRequires(apiVersion string, requires []string) error {
 	return nil
 }
 
-// at sets the line of each field error in err, found in the document's tree.
-func at(root *yaml.Node, err error) error {
+// addLineNumbers sets the line of each field error in err, found in the document's tree.
+func addLineNumbers(root *yaml.Node, err error) error {
 	var fe *FieldError
 	if errors.As(err, &fe) && fe.Line == 0 {
 		fe.Line = line(root, strings.FieldsFunc(fe.Field, func(r rune) bool { return r == '.' || r == '[' || r == ']' }))
 	}
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, e := range joined.Unwrap() {
-			_ = at(root, e)
+			_ = addLineNumbers(root, e)
 		}
 	}
 	return err

@@ -90,7 +90,7 @@ func (c *compiled) admit(text string, now func() time.Time) (Color, Ignored) {
 		return Neutral, 0
 	case now == nil || now().Unix() >= until:
 		return Neutral, IgnoredExpired
-	case !c.invited(name, color, until):
+	case !c.isGuest(name, color, until):
 		return Neutral, IgnoredGuest
 	case !c.signed(signed, signature):
 		return Neutral, IgnoredForged
@@ -109,9 +109,9 @@ func cutLast(s string) (before, after string, ok bool) {
 	return s[:i], s[i+1:], true
 }
 
-// invited reports whether the pass belongs to a current guest. It also compares the expiry, so
+// isGuest reports whether the pass belongs to a current guest. It also compares the expiry, so
 // that a revoked pass stays invalid when the same person gets a new one.
-func (c *compiled) invited(name string, color Color, until int64) bool {
+func (c *compiled) isGuest(name string, color Color, until int64) bool {
 	for i := range c.passes.guests {
 		g := &c.passes.guests[i]
 		if g.Name == name && g.Color == color && g.Until.Unix() == until {

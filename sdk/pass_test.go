@@ -33,11 +33,11 @@ func TestPass(t *testing.T) {
 	good := SignPass(signer, "shop", ann)
 	as := func(edit func(*Guest)) string { g := ann; edit(&g); return SignPass(signer, "shop", g) }
 	for name, tt := range map[string]struct {
-		pass    string
-		at      time.Time
-		color   Color
-		reason  Reason
-		ignored Ignored
+		pass           string
+		addLineNumbers time.Time
+		color          Color
+		reason         Reason
+		ignored        Ignored
 	}{
 		"good":            {good, noon.Add(-1), Blue, ByPass, 0},
 		"over":            {good, noon, Green, ByShare, IgnoredExpired},
@@ -52,7 +52,7 @@ func TestPass(t *testing.T) {
 		"garbage":         {"x", noon, Green, ByShare, IgnoredForged},
 		"long":            {strings.Repeat("~", 4096), noon, Green, ByShare, IgnoredForged},
 	} {
-		req := Request{Attributes: attributes("bluegreen-pass", tt.pass), Now: func() time.Time { return tt.at }}
+		req := Request{Attributes: attributes("bluegreen-pass", tt.pass), Now: func() time.Time { return tt.addLineNumbers }}
 		d := r.DecideRoot(Caller{}, req, nil)[0]
 		if d.Color != tt.color || d.Reason != tt.reason || d.Ignored != tt.ignored {
 			t.Errorf("%s: %s by %s, ignored %q, want %s by %s, %q", name, d.Color, d.Reason, d.Ignored, tt.color, tt.reason, tt.ignored)

@@ -38,7 +38,7 @@ func TestRefreshOutlivesAnError(t *testing.T) {
 	})
 }
 
-// TestRefreshOfNonsense: the client looks up at most maxAsked unknown names, keeps no state for
+// TestRefreshOfNonsense: the client looks up at most maxRequested unknown names, keeps no state for
 // them, and still refreshes known channels.
 func TestRefreshOfNonsense(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
@@ -48,8 +48,8 @@ func TestRefreshOfNonsense(t *testing.T) {
 		}
 		w.client.Refresh("../../etc", 1)
 		synctest.Wait()
-		if got := w.source.total() - before; got > maxAsked {
-			t.Errorf("%d reads, want at most %d", got, maxAsked)
+		if got := w.source.total() - before; got > maxRequested {
+			t.Errorf("%d reads, want at most %d", got, maxRequested)
 		}
 		w.problem("")
 		w.source.set(func() { w.source.deaf = true })

@@ -42,7 +42,7 @@ type fieldSection interface {
 // new report. A section that cannot be sent becomes a problem of the report.
 func (c *Client) addSections(r *Report, parts []namedPart) (changeKeys []string) {
 	for _, p := range parts {
-		c.guard("part "+p.name, func() {
+		c.callSafely("part "+p.name, func() {
 			values := p.legacy.sections()
 			if s, ok := p.part.(SectionPart); ok {
 				values = append(values, s.Section())

@@ -37,7 +37,7 @@ func (s *shortlist[T]) among(all []*T, r *condition.Request, seen *condition.Val
 // newShortlist builds a shortlist by the attribute that excludes the most rules. when[i] holds
 // the conditions of all[i].
 func newShortlist[T any](all []*T, when [][]Condition, compiler *condition.Compiler) (s shortlist[T]) {
-	attribute := tellingAttribute(when)
+	attribute := mostSelectiveAttribute(when)
 	if attribute == "" {
 		return s
 	}
@@ -72,9 +72,9 @@ func newShortlist[T any](all []*T, when [][]Condition, compiler *condition.Compi
 	return s
 }
 
-// tellingAttribute returns the attribute whose values exclude the most rules on average; "" if no
+// mostSelectiveAttribute returns the attribute whose values exclude the most rules on average; "" if no
 // attribute excludes any.
-func tellingAttribute(when [][]Condition) (best string) {
+func mostSelectiveAttribute(when [][]Condition) (best string) {
 	type use struct {
 		rules, values int
 		distinct      map[string]bool

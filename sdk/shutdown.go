@@ -111,16 +111,16 @@ func (c *Client) shutdown(ctx context.Context) error {
 	poke(c.report)
 	errs := c.runHooks(ctx, StopConnections)
 	c.awaitGoodbye(ctx)
-	c.noteGoodbye(ctx) // before the report is withdrawn
-	errs = append(errs, c.bounded(ctx, hook{name: "rules", stop: c.end}, c.hooksLeft()+1))
+	c.recordGoodbye(ctx) // before the report is withdrawn
+	errs = append(errs, c.runHookWithLimit(ctx, hook{name: "rules", stop: c.stopLoops}, c.hooksLeft()+1))
 	if c.cfg.reporter != nil {
-		errs = append(errs, c.bounded(ctx, hook{name: "report", stop: c.cfg.reporter.Close}, c.hooksLeft()))
+		errs = append(errs, c.runHookWithLimit(ctx, hook{name: "report", stop: c.cfg.reporter.Close}, c.hooksLeft()))
 	}
 	return errors.Join(append(errs, c.runHooks(ctx, StopClients)...)...)
 }
 
-// end stops the client's own goroutines.
-func (c *Client) end(context.Context) error {
+// stopLoops stops the client's own goroutines.
+func (c *Client) stopLoops(context.Context) error {
 	c.cancel()
 	c.wg.Wait()
 	c.endSubscriptions()
@@ -152,7 +152,7 @@ func (c *Client) runHooks(ctx context.Context, last Phase) (errs []error) {
 		if !ok {
 			return errs
 		}
-		errs = append(errs, c.bounded(ctx, next, later))
+		errs = append(errs, c.runHookWithLimit(ctx, next, later))
 	}
 }
 
@@ -184,31 +184,31 @@ const (
 	// reserve is the maximum time that a part leaves for each part after it.
 	reserve = 5 * time.Second
 
-	// patience is how long Shutdown waits for a part after its deadline, so that the part can
+	// shutdownGrace is how long Shutdown waits for a part after its deadline, so that the part can
 	// return an error that lists its unfinished work.
-	patience = 200 * time.Millisecond
+	shutdownGrace = 200 * time.Millisecond
 )
 
-// allotted returns how much of the remaining time a part may use if further parts follow.
-func allotted(left time.Duration, later int) time.Duration {
+// timeSlice returns how much of the remaining time a part may use if further parts follow.
+func timeSlice(left time.Duration, later int) time.Duration {
 	return left - max(0, min(left/2, time.Duration(later)*reserve))
 }
 
-// bounded runs one part of the shutdown within its time limit.
-func (c *Client) bounded(ctx context.Context, h hook, later int) error {
+// runHookWithLimit runs one part of the shutdown within its time limit.
+func (c *Client) runHookWithLimit(ctx context.Context, h hook, later int) error {
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, allotted(time.Until(deadline), later))
+		ctx, cancel = context.WithTimeout(ctx, timeSlice(time.Until(deadline), later))
 		defer cancel()
 	}
 	done := make(chan error, 1)
-	go func() { done <- c.guarded(ctx, h) }()
+	go func() { done <- c.runHook(ctx, h) }()
 	select {
 	case err := <-done:
 		return err
 	case <-ctx.Done():
 	}
-	late := time.NewTimer(patience)
+	late := time.NewTimer(shutdownGrace)
 	defer late.Stop()
 	select {
 	case err := <-done:
@@ -218,8 +218,8 @@ func (c *Client) bounded(ctx context.Context, h hook, later int) error {
 	}
 }
 
-// guarded runs one part, recovers a panic, and adds the part's name to the error.
-func (c *Client) guarded(ctx context.Context, h hook) (err error) {
+// runHook runs one part, recovers a panic, and adds the part's name to the error.
+func (c *Client) runHook(ctx context.Context, h hook) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			c.stats.panics.Add(1)

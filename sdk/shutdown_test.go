@@ -70,7 +70,7 @@ func hangs(t *testing.T) func(context.Context) error {
 
 // One part never returns, one panics, and one uses all of its time. Each later part is still
 // stopped and has time left.
-func TestShutdownGoesOnWhateverAPartDoes(t *testing.T) {
+func TestShutdownSurvivesFailingParts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStopping(t)
 		s.hook(StopJobs, "jobs", hangs(t))
@@ -109,7 +109,7 @@ func TestShutdownTimeIsShared(t *testing.T) {
 		{4 * time.Second, 1, 2 * time.Second},
 		{-time.Second, 0, -time.Second},
 	} {
-		if got := allotted(c.left, c.later); got != c.want {
+		if got := timeSlice(c.left, c.later); got != c.want {
 			t.Errorf("allotted(%v, %d) = %v, want %v", c.left, c.later, got, c.want)
 		}
 	}
@@ -136,7 +136,7 @@ func TestShutdownWithoutTime(t *testing.T) {
 }
 
 // Shutdown also runs hooks that are registered for a phase that is already over.
-func TestShutdownStopsWhatIsAddedMeanwhile(t *testing.T) {
+func TestShutdownRunsLateHooks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStopping(t)
 		s.hook(StopRPC, "rpc", func(context.Context) error {

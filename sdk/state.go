@@ -24,21 +24,21 @@ var (
 // I/O, reads no clock, and is owned by the client's run loop. The final state does not depend on
 // the order in which documents arrive, except that a revision never decreases.
 type ruleState struct {
-	index     heldIndex
+	index     indexState
 	indexRead bool // the source has answered, even if there is no index
-	channels  map[string]*heldChannel
-	lists     map[string]*heldList // lists that the rules refer to
-	fallback  *lastGood            // replaces a document that is invalid when it is read first
-	version   int                  // increases with each change
+	channels  map[string]*channelState
+	lists     map[string]*listState // lists that the rules refer to
+	fallback  *lastGood             // replaces a document that is invalid when it is read first
+	version   int                   // increases with each change
 }
 
-type heldIndex struct {
+type indexState struct {
 	good    Index
 	text    string
 	problem error
 }
 
-type heldChannel struct {
+type channelState struct {
 	good    *Channel
 	text    string
 	hash    string
@@ -48,7 +48,7 @@ type heldChannel struct {
 }
 
 func newRuleState(fallback *lastGood) *ruleState {
-	return &ruleState{channels: map[string]*heldChannel{}, lists: map[string]*heldList{}, fallback: fallback}
+	return &ruleState{channels: map[string]*channelState{}, lists: map[string]*listState{}, fallback: fallback}
 }
 
 // setIndex checks the index document and keeps it if it is valid.
@@ -58,9 +58,9 @@ func (s *ruleState) setIndex(text string) {
 	if text == h.text && h.problem == nil {
 		return
 	}
-	ix, err := judgeIndex(text, h)
+	ix, err := nextIndex(text, h)
 	if err != nil {
-		s.blame(&h.problem, err)
+		s.setProblem(&h.problem, err)
 		if h.text == "" && s.fallback != nil && text != "" {
 			if ix, err := ParseIndex(s.fallback.Index); err == nil {
 				h.good, h.text = *ix, s.fallback.Index
@@ -74,15 +74,15 @@ func (s *ruleState) setIndex(text string) {
 	s.forgetUnlisted()
 }
 
-// blame records a problem. The version increases only if the problem is a different one.
-func (s *ruleState) blame(problem *error, err error) {
+// setProblem records a problem. The version increases only if the problem is a different one.
+func (s *ruleState) setProblem(problem *error, err error) {
 	if *problem == nil || (*problem).Error() != err.Error() {
 		s.version++
 	}
 	*problem = err
 }
 
-func judgeIndex(text string, h *heldIndex) (*Index, error) {
+func nextIndex(text string, h *indexState) (*Index, error) {
 	var good *Index
 	if h.text != "" {
 		good = &h.good
@@ -96,20 +96,20 @@ func judgeIndex(text string, h *heldIndex) (*Index, error) {
 func (s *ruleState) setChannel(name, text string) {
 	h := s.channels[name]
 	if h == nil {
-		h = &heldChannel{}
+		h = &channelState{}
 		s.channels[name] = h
 	}
 	if text == h.text && h.problem == nil && text != "" {
 		h.stale = false
 		return
 	}
-	ch, err := judgeChannel(name, text, h)
+	ch, err := nextChannel(name, text, h)
 	if err == nil {
 		h.good, h.text, h.hash, h.problem, h.stale = ch, text, hashDocument(text), nil, false
 		s.version++
 		return
 	}
-	s.blame(&h.problem, err)
+	s.setProblem(&h.problem, err)
 	if h.good == nil && s.fallback != nil {
 		if ch, err := ParseChannel(s.fallback.Channels[name]); err == nil {
 			h.good, h.text, h.hash, h.stale = ch, s.fallback.Channels[name], hashDocument(s.fallback.Channels[name]), true
@@ -118,7 +118,7 @@ func (s *ruleState) setChannel(name, text string) {
 	}
 }
 
-func judgeChannel(name, text string, h *heldChannel) (*Channel, error) {
+func nextChannel(name, text string, h *channelState) (*Channel, error) {
 	parse := func(text string) (*Channel, error) {
 		ch, err := ParseChannel(text)
 		if err == nil && ch.Name != name {
@@ -237,7 +237,7 @@ func (s *ruleState) load(f *lastGood) error {
 	}
 	read := s.index.text != ""
 	if ix != nil && !read {
-		s.index = heldIndex{good: *ix, text: f.Index}
+		s.index = indexState{good: *ix, text: f.Index}
 	}
 	for name, text := range f.Channels {
 		if read && !s.listed(name) {

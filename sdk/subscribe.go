@@ -60,13 +60,13 @@ func (c *Client) deliver(s *subscription, f func(*Rules)) {
 		s.mu.Unlock()
 		if r != told {
 			told = r
-			c.guard("subscriber", func() { f(r) })
+			c.callSafely("subscriber", func() { f(r) })
 		}
 	}
 }
 
-// guard runs f; it logs and counts a panic.
-func (c *Client) guard(what string, f func()) {
+// callSafely runs f; it logs and counts a panic.
+func (c *Client) callSafely(what string, f func()) {
 	defer func() {
 		if p := recover(); p != nil {
 			c.stats.panics.Add(1)

@@ -84,7 +84,7 @@ func TestPublishBurst(t *testing.T) {
 	})
 }
 
-func TestSubscribeTellsThePresentFirst(t *testing.T) {
+func TestSubscribeDeliversCurrentRulesFirst(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
 		var got revisions
 		w.client.Subscribe(got.add)

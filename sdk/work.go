@@ -48,9 +48,9 @@ type Work struct {
 // Quiet reports whether nothing runs or is pending, and nothing will start.
 func (w Work) Quiet() bool { return w.Drained && w.Running == 0 && w.Pending == 0 }
 
-// works returns the work of all parts that are workers. A worker that has nothing to run still
+// collectWork returns the work of all parts that are workers. A worker that has nothing to run still
 // gets an entry, so that it differs from one that does not answer.
-func (c *Client) works(parts []namedPart, ch *Channel) (all []Work) {
+func (c *Client) collectWork(parts []namedPart, ch *Channel) (all []Work) {
 	if ch == nil || !ch.IsActive() || !ch.Has(c.id.Service) {
 		return nil
 	}
@@ -59,7 +59,7 @@ func (c *Client) works(parts []namedPart, ch *Channel) (all []Work) {
 		if !ok {
 			continue
 		}
-		c.guard("part "+p.name, func() {
+		c.callSafely("part "+p.name, func() {
 			list := w.Work(ch)
 			if len(list) == 0 {
 				list = []Work{{Drained: true, Revision: ch.Revision}}
@@ -73,19 +73,19 @@ func (c *Client) works(parts []namedPart, ch *Channel) (all []Work) {
 	return all
 }
 
-// workEdge reports whether the process's own work has become quiet or has started again since the
+// workChanged reports whether the process's own work has become quiet or has started again since the
 // last report, while the process's colour is closing.
-func workEdge(ch *Channel, own Color, was, is []Work) bool {
+func workChanged(ch *Channel, own Color, was, is []Work) bool {
 	if ch == nil || own == Neutral || !ch.Closing(own) {
 		return false
 	}
-	before, starts := tally(was)
-	now, more := tally(is)
+	before, starts := sumWork(was)
+	now, more := sumWork(is)
 	return before != now || before && starts != more
 }
 
-// tally reports whether all work is quiet, and returns the total number of starts.
-func tally(works []Work) (quiet bool, starts int64) {
+// sumWork reports whether all work is quiet, and returns the total number of starts.
+func sumWork(works []Work) (quiet bool, starts int64) {
 	for _, w := range works {
 		starts += w.Starts
 	}

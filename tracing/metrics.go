@@ -78,7 +78,7 @@ func (m *instruments) create(meter metric.Meter) (err error) {
 		}
 	}
 	m.active, err = meter.Int64ObservableUpDownCounter("bluegreen.requests.active", metric.WithUnit("{request}"),
-		metric.WithDescription("Requests under way."))
+		metric.WithDescription("In-flight requests."))
 	if err != nil {
 		return err
 	}

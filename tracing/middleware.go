@@ -109,7 +109,7 @@ func (h *handler) begin(r *http.Request) (*http.Request, *Trail) {
 	} else {
 		r = h.drop(r)
 	}
-	h.tracer.noteUndecided(h.tracer.client.Rules())
+	h.tracer.recordUndecided(h.tracer.client.Rules())
 	var attributes sdk.Attributes
 	if h.tracer.client.Rules().Asks() {
 		attributes = h.attributes(r)
@@ -169,7 +169,7 @@ func (h *handler) single(ctx context.Context, carrier string, values []string) s
 	}
 	for _, v := range values[1:] {
 		if v != values[0] {
-			h.tracer.blame(ctx, carrier, ErrDoubled)
+			h.tracer.recordParseError(ctx, carrier, ErrDoubled)
 			return ""
 		}
 	}

@@ -191,7 +191,7 @@ func Append(dst []byte, lane string, seed sdk.Seed, ds []sdk.Decision) []byte {
 	dst = strconv.AppendUint(append(dst, '#'), uint64(seed), 10)
 	sorted := slices.IsSortedFunc(ds, byChannel)
 	for i, channels := next(ds, -1, sorted), 0; i >= 0 && channels < MaxChannels; i = next(ds, i, sorted) {
-		if !sayable(&ds[i]) {
+		if !isEncodable(&ds[i]) {
 			continue
 		}
 		before := len(dst)
@@ -237,7 +237,7 @@ func next(ds []sdk.Decision, i int, sorted bool) int {
 	return best
 }
 
-func sayable(d *sdk.Decision) bool {
+func isEncodable(d *sdk.Decision) bool {
 	if d.Color != sdk.Blue && d.Color != sdk.Green || d.Revision <= 0 {
 		return false
 	}

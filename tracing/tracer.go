@@ -16,10 +16,10 @@ import (
 // Tracer creates the trails of one process. Create one with [New] and share it; all methods may
 // be called concurrently.
 type Tracer struct {
-	client   *sdk.Client
-	counters *Counters
-	settled  atomic.Bool // the wait at the start of the process has ended
-	logOnce  sync.Once   // for the first text that cannot be parsed
+	client        *sdk.Client
+	counters      *Counters
+	startWaitOver atomic.Bool // the wait at the start of the process has ended
+	logOnce       sync.Once   // for the first text that cannot be parsed
 
 	takeovers *takeovers
 	failures  *sync.Once // adds the part of failed requests
@@ -51,11 +51,11 @@ func (t *Tracer) Counters() *Counters { return t.counters }
 // seconds of a process. After that, it returns immediately. Adapters call it before they decide
 // the root of a request.
 func (t *Tracer) Wait(ctx context.Context) {
-	if t.settled.Load() {
+	if t.startWaitOver.Load() {
 		return
 	}
 	if err := t.client.WaitLoaded(ctx); err == nil || ctx.Err() == nil {
-		t.settled.Store(true)
+		t.startWaitOver.Store(true)
 	}
 }
 
@@ -147,13 +147,13 @@ func (t *Tracer) Receive(ctx context.Context, text string, found bool) (context.
 		return ctx, nil
 	}
 	request.Seed = seedFrom(ctx)
-	t.noteUndecided(rules)
+	t.recordUndecided(rules)
 	return t.begin(ctx, t.arrive(rules, "", lane, request))
 }
 
-// noteUndecided records that a request arrived without decisions. If callers without the SDK may
+// recordUndecided records that a request arrived without decisions. If callers without the SDK may
 // call a colour, control waits longer before it certifies that colour.
-func (t *Tracer) noteUndecided(rules *sdk.Rules) {
+func (t *Tracer) recordUndecided(rules *sdk.Rules) {
 	if ch := rules.ActiveChannel(t.client.Identity().Service); ch != nil {
 		t.client.Activity().Counter(ch.Name).Undecided(ch.Revision)
 	}
@@ -205,7 +205,7 @@ func (t *Tracer) read(ctx context.Context, carrier, text string, buf []sdk.Decis
 	}
 	seed, hasSeed, ds, err := Parse(text, buf)
 	if err != nil {
-		t.blame(ctx, carrier, err)
+		t.recordParseError(ctx, carrier, err)
 		return r, false, false
 	}
 	return sdk.Request{Seed: seed, Carried: ds, Now: time.Now}, hasSeed, true
@@ -255,8 +255,8 @@ func (t *Tracer) caller() sdk.Caller {
 	return t.client.Identity().Caller()
 }
 
-// blame records a text that could not be parsed.
-func (t *Tracer) blame(ctx context.Context, carrier string, err error) {
+// recordParseError records a text that could not be parsed.
+func (t *Tracer) recordParseError(ctx context.Context, carrier string, err error) {
 	t.counters.carrierError(carrier, err)
 	annotateError(ctx, carrier, err)
 	t.logOnce.Do(func() {

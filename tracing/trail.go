@@ -225,7 +225,7 @@ func (t *Trail) Close() {
 		}
 	}
 	t.ended = true
-	t.settle()
+	t.finishIfIdle()
 }
 
 // Hold keeps an open trail in flight after Close until release is called. Use it for work that
@@ -245,12 +245,12 @@ func (t *Trail) Hold() (release func()) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.holds--
-		t.settle()
+		t.finishIfIdle()
 	})
 }
 
-// settle ends the counting when the trail is closed and no holds remain.
-func (t *Trail) settle() {
+// finishIfIdle ends the counting when the trail is closed and no holds remain.
+func (t *Trail) finishIfIdle() {
 	if !t.ended || t.holds > 0 || t.activity == nil {
 		return
 	}

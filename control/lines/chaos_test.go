@@ -29,7 +29,7 @@ type chaos struct {
 func TestNothingRunsOnARetiredSet(t *testing.T) {
 	seeds, retired := soak.Pick(6, 100), 0
 	for seed := range uint64(seeds) {
-		inWorld(t, func(t *testing.T, w *testCluster) {
+		withCluster(t, func(t *testing.T, w *testCluster) {
 			c := &chaos{testCluster: w, random: rand.New(rand.NewPCG(seed, 1)), running: map[*line.Unit]string{}}
 			w.lag = func() time.Duration {
 				if c.random.IntN(5) == 0 {

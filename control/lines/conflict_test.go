@@ -11,7 +11,7 @@ import (
 )
 
 func TestConflictNamesAuthorAndChange(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		overtaken := Step{next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 			_, err := w.operator("bob", store.WithNote("ticket-7")).Add(t.Context(), "spark", set("b"))
 			return cur.Clone(), err

@@ -84,20 +84,20 @@ func (l *Lines) Processes(ctx context.Context, now *line.Line) ([]Process, error
 	if err != nil {
 		return nil, fmt.Errorf("line %s: reports of processes: %w", now.Name, err)
 	}
-	there := followers(now.Name, reports)
+	present := followers(now.Name, reports)
 	noted, err := line.Holders(ctx, l.cfg.notes, now.Name)
 	if err != nil {
-		return there, fmt.Errorf("line %s: read the recorded units: %w", now.Name, err)
+		return present, fmt.Errorf("line %s: read the recorded units: %w", now.Name, err)
 	}
-	all := there
+	all := present
 	for _, o := range noted {
-		next := miss(o, now, there, time.Now())
+		next := markIfGone(o, now, present, time.Now())
 		if next == nil || next.Gone != o.Gone {
 			err = errors.Join(err, line.EditHolder(ctx, l.cfg.notes, now.Name, o.Boot, func(was *line.Holder) *line.Holder {
 				if was == nil {
 					return nil
 				}
-				return miss(*was, now, there, time.Now())
+				return markIfGone(*was, now, present, time.Now())
 			}))
 		}
 		if next != nil && !next.Gone.IsZero() {
@@ -146,7 +146,7 @@ func (l *Lines) create(ctx context.Context, name string, set line.Set) error {
 	}
 	sign := l.store.Sign("create with " + set.Name)
 	set.By, set.At = sign.By, sign.At
-	next := first(name, set)
+	next := newLine(name, set)
 	next.Revision, next.Publish = 1, sign
 	return l.publish(ctx, next, "")
 }
@@ -158,16 +158,16 @@ const attempts = 10
 // published document. If processes do not follow in time, the error is a [*HeldError] that names
 // them.
 func (l *Lines) Move(ctx context.Context, name string, step Step) (*line.Line, error) {
-	sign := l.store.Sign(step.what)
-	if step.person && (sign.By == "" || sign.Note == step.what) {
-		return nil, fmt.Errorf("line %s: %s: %w", name, step.what, store.ErrNotAPerson)
+	sign := l.store.Sign(step.description)
+	if step.needsOperator && (sign.By == "" || sign.Note == step.description) {
+		return nil, fmt.Errorf("line %s: %s: %w", name, step.description, store.ErrNotAPerson)
 	}
 	for i := 1; ; i++ {
 		now, text, err := l.load(ctx, name)
 		if err != nil {
 			return nil, err
 		}
-		next, err := step.apply(now, l.known(ctx, now), sign)
+		next, err := step.apply(now, l.highestFollowed(ctx, now), sign)
 		if err != nil {
 			return now, err
 		}
@@ -176,16 +176,16 @@ func (l *Lines) Move(ctx context.Context, name string, step Step) (*line.Line, e
 		}
 		switch {
 		case err == nil:
-			return next, l.followed(ctx, next)
-		case !step.insist || i == attempts || !errors.Is(err, sdk.ErrConflict):
+			return next, l.awaitConverged(ctx, next)
+		case !step.retryOnConflict || i == attempts || !errors.Is(err, sdk.ErrConflict):
 			return now, err
 		}
 	}
 }
 
-// known returns the highest revision that a process follows. It returns 0 if the reports cannot
+// highestFollowed returns the highest revision that a process follows. It returns 0 if the reports cannot
 // be read, so that a step remains possible.
-func (l *Lines) known(ctx context.Context, now *line.Line) int64 {
+func (l *Lines) highestFollowed(ctx context.Context, now *line.Line) int64 {
 	reports, err := l.store.Agents(ctx)
 	if err != nil {
 		l.warn(now, err)
@@ -194,7 +194,7 @@ func (l *Lines) known(ctx context.Context, now *line.Line) int64 {
 }
 
 func (l *Lines) warn(now *line.Line, err error) {
-	l.cfg.tell(store.Warned{Channel: "line " + now.Name, Text: err.Error()})
+	l.cfg.emit(store.Warned{Channel: "line " + now.Name, Text: err.Error()})
 }
 
 // publish replaces the document old with next, and adds next to the history.
@@ -221,29 +221,29 @@ func (l *Lines) publish(ctx context.Context, next *line.Line, old string) error 
 // HistoryOf returns the name for [store.Store.History] that selects the documents of a line.
 func HistoryOf(name string) string { return "line:" + name }
 
-// followed waits until all processes that follow the line have its current document.
-func (l *Lines) followed(ctx context.Context, now *line.Line) error {
+// awaitConverged waits until all processes that follow the line have its current document.
+func (l *Lines) awaitConverged(ctx context.Context, now *line.Line) error {
 	const what = "all to follow"
 	b := barrier.Barrier[store.Hold]{
 		Limit: l.cfg.timeout, Interval: barrier.Every[store.Hold](l.cfg.poll),
 		Check: func(ctx context.Context) ([]store.Hold, error) {
 			reports, err := l.store.Agents(ctx)
-			holds := behind(followers(now.Name, reports), now)
+			blockers := behind(followers(now.Name, reports), now)
 			if err != nil {
-				holds = append(holds, store.Hold{Kind: store.Unreadable, Detail: err.Error()})
+				blockers = append(blockers, store.Hold{Kind: store.Unreadable, Detail: err.Error()})
 			}
-			return holds, nil
+			return blockers, nil
 		},
 		Blocked: func(s waitState) error { l.emitWaiting(now, what, s); return nil },
 	}
-	if l.cfg.rehearsed {
+	if l.cfg.dryRun {
 		b.Limit = 0
 	}
 	end, err := b.Wait(ctx)
-	if len(end.Blockers) == 0 || l.cfg.rehearsed {
+	if len(end.Blockers) == 0 || l.cfg.dryRun {
 		return err
 	}
-	return held(now, what, end.After, end.Blockers, end.Cause)
+	return newHeldError(now, what, end.After, end.Blockers, end.Cause)
 }
 
 type waitState = barrier.State[store.Hold]
@@ -251,7 +251,7 @@ type waitState = barrier.State[store.Hold]
 // emitWaiting emits an event if the blockers of a wait have changed.
 func (l *Lines) emitWaiting(now *line.Line, what string, s waitState) {
 	if s.Changed {
-		l.cfg.tell(store.Waiting{Channel: "line " + now.Name, Revision: now.Revision, What: what, Holds: s.Blockers})
+		l.cfg.emit(store.Waiting{Channel: "line " + now.Name, Revision: now.Revision, What: what, Holds: s.Blockers})
 	}
 }
 
@@ -259,8 +259,8 @@ func (l *Lines) emitWaiting(now *line.Line, what string, s waitState) {
 // blockers.
 type HeldError struct{ wait *store.WaitError }
 
-func held(now *line.Line, what string, after time.Duration, holds []store.Hold, cause error) error {
-	return &HeldError{&store.WaitError{Channel: now.Name, What: what, Revision: now.Revision, After: after, Holds: holds, Cause: cause}}
+func newHeldError(now *line.Line, what string, after time.Duration, blockers []store.Hold, cause error) error {
+	return &HeldError{&store.WaitError{Channel: now.Name, What: what, Revision: now.Revision, After: after, Holds: blockers, Cause: cause}}
 }
 
 // Error returns the condition of the wait and its blockers, one per line.

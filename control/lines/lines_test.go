@@ -46,7 +46,7 @@ type gateway struct {
 	boot   string
 }
 
-func inWorld(t *testing.T, f func(t *testing.T, w *testCluster)) {
+func withCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &testCluster{t: t, memory: store.NewMemory(), live: map[string]*gateway{}}
@@ -122,7 +122,7 @@ func (w *testCluster) move(steps ...Step) {
 	w.t.Helper()
 	for _, s := range steps {
 		if _, err := w.lines.Move(w.t.Context(), "spark", s); err != nil {
-			w.t.Fatalf("%s: %v", s.what, err)
+			w.t.Fatalf("%s: %v", s.description, err)
 		}
 	}
 }
@@ -160,7 +160,7 @@ func (w *testCluster) holds(over Over, words ...string) {
 }
 
 func TestRetireWaitsForTheLastUnit(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		g, idle := w.start("b1"), w.start("b2")
 		u := w.begin(g)
 		time.Sleep(time.Minute)
@@ -232,7 +232,7 @@ func TestRetireAfterProcessesAreGone(t *testing.T) {
 		}, Over{Longest: time.Hour}, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				w.start("b2")
 				g := w.start("b1")
 				u := w.begin(g)
@@ -249,7 +249,7 @@ func TestRetireAfterProcessesAreGone(t *testing.T) {
 // A process reports a unit that has begun under the old document only some seconds later, but it
 // has stored a note before.
 func TestRetireBeforeTheFirstReport(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		g := w.start("b1")
 		u := w.begin(g)
 		if agents, _ := w.memory.Agents(t.Context()); len(agents) != 0 {
@@ -277,15 +277,15 @@ func TestRetireBeforeTheFirstReport(t *testing.T) {
 }
 
 // A process that does not have the newest document may still begin units on the set.
-func TestRetireWaitsForWhoIsBehind(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+func TestRetireWaitsForLaggingProcesses(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.lag = func() time.Duration { return time.Hour }
 		w.start("b1")
 		time.Sleep(time.Minute)
 		hasty := New(w.lines.store, WithTimeout(0))
 		for _, s := range []Step{add(set("b")), Swap("b", 100)} {
 			if _, err := hasty.Move(t.Context(), "spark", s); err == nil || !strings.Contains(err.Error(), "[b1] behind at revision 1") {
-				t.Errorf("%s: %v", s.what, err)
+				t.Errorf("%s: %v", s.description, err)
 			}
 		}
 		w.holds(Over{}, "[b1] behind at revision 1")
@@ -298,8 +298,8 @@ func TestRetireWaitsForWhoIsBehind(t *testing.T) {
 
 // A process without a report may have chosen its set by the old document, and may store its note
 // only after the first check. So Retire checks twice.
-func TestRetireLooksTwice(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+func TestRetireChecksTwice(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.replaced()
 		time.AfterFunc(time.Second, func() { w.note(line.Holder{Boot: "b1", Units: map[string]int64{"a": 0}}) })
 		w.holds(Over{}, "[b1] missing")
@@ -309,7 +309,7 @@ func TestRetireLooksTwice(t *testing.T) {
 // If two operators change a line at the same time, one succeeds and the other one gets an error.
 // An alert always succeeds.
 func TestTwoOperators(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.start("b1")
 		w.move(add(set("b")), add(set("c")))
 		before, err := w.lines.Line(t.Context(), "spark")
@@ -347,8 +347,8 @@ func TestTwoOperators(t *testing.T) {
 	})
 }
 
-func TestLiftTakesAPerson(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+func TestLiftNeedsAnOperator(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.replaced()
 		w.move(Zero("sums"))
 		if _, err := w.lines.Move(t.Context(), "spark", Lift()); !errors.Is(err, store.ErrNotAPerson) {
@@ -363,7 +363,7 @@ func TestLiftTakesAPerson(t *testing.T) {
 // After a restore from an old backup, the next step gets a higher revision than the processes
 // have.
 func TestRestoredBackup(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		g := w.start("b1")
 		time.Sleep(time.Minute)
 		backup, _ := w.memory.Load(t.Context(), line.DataID("spark"))
@@ -378,7 +378,7 @@ func TestRestoredBackup(t *testing.T) {
 }
 
 func TestUnreadableReports(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.start("b1")
 		w.replaced()
 		w.memory.SetError(errors.New("away"))

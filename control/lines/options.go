@@ -16,14 +16,14 @@ type optionFunc func(*config)
 func (f optionFunc) apply(c *config) { f(c) }
 
 type config struct {
-	timeout, poll, settle time.Duration
-	tell                  func(store.Event)
-	notes                 line.Notes
-	rehearsed             bool
+	timeout, poll, settleTime time.Duration
+	emit                      func(store.Event)
+	notes                     line.Notes
+	dryRun                    bool
 }
 
 func newConfig(s *store.Store, opts []Option) config {
-	c := config{notes: beside{s}, timeout: 2 * time.Minute, poll: 500 * time.Millisecond, settle: -1, tell: func(store.Event) {}}
+	c := config{notes: storeNotes{s}, timeout: 2 * time.Minute, poll: 500 * time.Millisecond, settleTime: -1, emit: func(store.Event) {}}
 	for _, o := range opts {
 		o.apply(&c)
 	}
@@ -38,24 +38,24 @@ func WithPoll(d time.Duration) Option { return optionFunc(func(c *config) { c.po
 
 // WithSettle sets how long a process may take to send its first report. The default is the upper
 // limit of the random delay before reports, plus 2 s.
-func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.settle = d }) }
+func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.settleTime = d }) }
 
 // WithoutWaiting replaces each wait of a step by one check. The step emits the blockers as an
 // event and continues. Use it for a rehearsal, in which nothing is written.
-func WithoutWaiting() Option { return optionFunc(func(c *config) { c.rehearsed, c.settle = true, 0 }) }
+func WithoutWaiting() Option { return optionFunc(func(c *config) { c.dryRun, c.settleTime = true, 0 }) }
 
 // WithNotes sets where processes store the notes about their units. The default is the backend of
 // the lines. See [line.WithNotes].
 func WithNotes(notes line.Notes) Option { return optionFunc(func(c *config) { c.notes = notes }) }
 
-// beside stores the notes in the backend of a store.
-type beside struct{ *store.Store }
+// storeNotes stores the notes in the backend of a store.
+type storeNotes struct{ *store.Store }
 
 // Publish implements [line.Notes].
-func (b beside) Publish(ctx context.Context, dataID, content, old string) error {
+func (b storeNotes) Publish(ctx context.Context, dataID, content, old string) error {
 	return b.Replace(ctx, dataID, content, old)
 }
 
 // WithObserver sets a function that receives the events of waits. The goroutine of the operation
 // calls it.
-func WithObserver(f func(store.Event)) Option { return optionFunc(func(c *config) { c.tell = f }) }
+func WithObserver(f func(store.Event)) Option { return optionFunc(func(c *config) { c.emit = f }) }

@@ -33,10 +33,10 @@ func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration
 				return nil, err
 			}
 			all = slices.DeleteFunc(all, func(p Process) bool { return over.covers(&p, time.Now()) })
-			if next, err = step.apply(now, highest(all), l.store.Sign(step.what+over.String())); err != nil || next == now {
+			if next, err = step.apply(now, highest(all), l.store.Sign(step.description+over.String())); err != nil || next == now {
 				return nil, err
 			}
-			return holding(all, now, set), nil
+			return retireBlockers(all, now, set), nil
 		},
 		Blocked: func(s waitState) error { quiet = ""; l.emitWaiting(now, what, s); return nil },
 	}
@@ -46,21 +46,21 @@ func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration
 		case err != nil || next == now:
 			return now, err
 		case len(end.Blockers) > 0:
-			return now, held(now, what, time.Since(began), end.Blockers, end.Cause)
+			return now, newHeldError(now, what, time.Since(began), end.Blockers, end.Cause)
 		case quiet == text:
 			if err := l.publish(ctx, next, text); err != nil {
 				return now, err
 			}
-			return next, l.followed(ctx, next)
+			return next, l.awaitConverged(ctx, next)
 		}
 		quiet = text // a process that has just begun a unit may not have reported it yet
-		delay, err := l.settle(ctx)
+		delay, err := l.firstReportDelay(ctx)
 		if err != nil {
 			return now, err
 		}
-		l.cfg.tell(store.Settling{Channel: "line " + name, What: "before the second look", For: delay})
+		l.cfg.emit(store.Settling{Channel: "line " + name, What: "before the second check", For: delay})
 		if !pause.For(ctx, delay) {
-			return now, held(now, what, time.Since(began), nil, context.Cause(ctx))
+			return now, newHeldError(now, what, time.Since(began), nil, context.Cause(ctx))
 		}
 	}
 }
@@ -68,10 +68,10 @@ func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration
 // slowPoll is the longest interval between two checks during a long wait.
 const slowPoll = 10 * time.Second
 
-// settle returns how long a process may take to send its first report.
-func (l *Lines) settle(ctx context.Context) (time.Duration, error) {
-	if l.cfg.settle >= 0 {
-		return l.cfg.settle, nil
+// firstReportDelay returns how long a process may take to send its first report.
+func (l *Lines) firstReportDelay(ctx context.Context) (time.Duration, error) {
+	if l.cfg.settleTime >= 0 {
+		return l.cfg.settleTime, nil
 	}
 	ix, err := l.store.Index(ctx)
 	if err != nil {

@@ -27,13 +27,13 @@ func refuse(l *line.Line, format string, args ...any) error {
 // Step returns the next document of a line, or an error if the step is not allowed. It is a pure
 // function with a description for the history.
 type Step struct {
-	what string
-	next func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error)
-	// person means that only a person who gives a reason may decide on the step.
-	person bool
-	// insist means that the step is applied again to the new document after a conflict. Other
+	description string
+	next        func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error)
+	// needsOperator means that only a person who gives a reason may decide on the step.
+	needsOperator bool
+	// retryOnConflict means that the step is applied again to the new document after a conflict. Other
 	// steps depend on the document that the operator has seen, so they are not repeated.
-	insist bool
+	retryOnConflict bool
 }
 
 // apply returns the result of the step, or cur if the step changes nothing. The new revision is
@@ -57,17 +57,17 @@ func (s Step) apply(cur *line.Line, known int64, sign sdk.PublishInfo) (*line.Li
 	return next, next.Validate()
 }
 
-// first returns a new line with one set, which all units take.
-func first(name string, set line.Set) *line.Line {
+// newLine returns a new line with one set, which all units take.
+func newLine(name string, set line.Set) *line.Line {
 	return &line.Line{APIVersion: sdk.APIVersion, Name: name, Current: set.Name, Percent: 100, Sets: []line.Set{set}}
 }
 
 // add adds a set that no unit takes yet.
 func add(set line.Set) Step {
-	return Step{what: "add " + set.Name, next: func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error) {
-		if there := cur.Set(set.Name); there != nil {
-			if !maps.Equal(there.Values, set.Values) {
-				return nil, refuse(cur, "set %s is there with other values, and a set never changes: give the new one a name of its own", set.Name)
+	return Step{description: "add " + set.Name, next: func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error) {
+		if present := cur.Set(set.Name); present != nil {
+			if !maps.Equal(present.Values, set.Values) {
+				return nil, refuse(cur, "set %s exists with other values, and a set never changes: give the new one a name of its own", set.Name)
 			}
 			return cur, nil
 		}
@@ -84,7 +84,7 @@ func add(set line.Set) Step {
 // Swap makes a set the current one, for a percentage of new units. The set that all units took
 // before becomes the previous one.
 func Swap(set string, percent float64) Step {
-	return Step{what: fmt.Sprintf("swap to %s, %v %%", set, percent), next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: fmt.Sprintf("swap to %s, %v %%", set, percent), next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		serving := cur.Current
 		if cur.Percent == 0 {
 			serving = cur.Previous
@@ -109,7 +109,7 @@ func Swap(set string, percent float64) Step {
 
 // Percent changes the percentage of new units that take the current set.
 func Percent(percent float64) Step {
-	return Step{what: fmt.Sprintf("%v %%", percent), next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: fmt.Sprintf("%v %%", percent), next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		switch {
 		case cur.Zero != nil && percent > 0:
 			return nil, refuse(cur, "%s; a person has to lift it first", cur.Zero)
@@ -129,7 +129,7 @@ func Percent(percent float64) Step {
 // previous set, because an older one is not known to be good, and a repeated rollback must not
 // bring the fault back.
 func Rollback() Step {
-	return Step{what: "rollback", next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: "rollback", next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		if cur.Previous == "" {
 			return nil, refuse(cur, "there is no set to go back to from %s", cur.Current)
 		}
@@ -142,7 +142,7 @@ func Rollback() Step {
 // Zero makes all new units take the previous set, and keeps the current one at 0 % until [Lift].
 // A repeated Zero changes nothing.
 func Zero(why string) Step {
-	return Step{what: "zero", insist: true, next: func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: "zero", retryOnConflict: true, next: func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error) {
 		if cur.Zero != nil {
 			return cur, nil
 		}
@@ -158,7 +158,7 @@ func Zero(why string) Step {
 // Lift ends a [Zero]. It does not change the percentage. Only a person can call it, with a note:
 // see [store.WithNote].
 func Lift() Step {
-	return Step{what: "lift", person: true, next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: "lift", needsOperator: true, next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		if cur.Zero == nil {
 			return nil, refuse(cur, "no set is kept at zero")
 		}
@@ -170,7 +170,7 @@ func Lift() Step {
 
 // setGray replaces the rules that select the first units for the current set.
 func setGray(gray line.Gray) Step {
-	return Step{what: "gray rules", next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: "gray rules", next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		if reflect.DeepEqual(gray, cur.Gray) {
 			return cur, nil
 		}
@@ -186,7 +186,7 @@ const maxRetired = 200
 // retire removes a set permanently. It returns an error if new units may take the set. The caller
 // must check that no unit still runs on it.
 func retire(set string) Step {
-	return Step{what: "retire " + set, next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: "retire " + set, next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		switch {
 		case slices.Contains(cur.Retired, set):
 			return cur, nil

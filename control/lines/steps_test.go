@@ -19,13 +19,13 @@ func set(name string) line.Set {
 // after applies steps to a line that begins with set a. It returns the result of the last one.
 func after(t *testing.T, steps ...Step) (*line.Line, error) {
 	t.Helper()
-	l, sign := first("spark", set("a")), sdk.PublishInfo{By: "ann"}
+	l, sign := newLine("spark", set("a")), sdk.PublishInfo{By: "ann"}
 	l.Revision = 1
 	for i, s := range steps {
 		next, err := s.apply(l, 0, sign)
 		if err != nil {
 			if i < len(steps)-1 {
-				t.Fatalf("%s: %v", s.what, err)
+				t.Fatalf("%s: %v", s.description, err)
 			}
 			return l, err
 		}
@@ -104,7 +104,7 @@ func TestSteps(t *testing.T) {
 
 // After a restore from an old backup, a step gets a higher revision than all processes have. The
 // earlier revisions in between do not prove that a set is closed.
-func TestStepAboveWhatIsKnown(t *testing.T) {
+func TestStepExceedsFollowedRevision(t *testing.T) {
 	l, err := after(t, add(set("b")), Swap("b", 100))
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +119,7 @@ func TestStepAboveWhatIsKnown(t *testing.T) {
 // changes nothing. No step removes a set that new units take.
 func TestStepsInAnyOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		l := first("spark", set("a"))
+		l := newLine("spark", set("a"))
 		l.Revision = 1
 		for range rapid.IntRange(1, 20).Draw(t, "steps") {
 			name, percent := rapid.SampledFrom([]string{"a", "b", "c", "d"}).Draw(t, "set"), float64(rapid.IntRange(0, 5).Draw(t, "fifths"))*20
@@ -127,28 +127,28 @@ func TestStepsInAnyOrder(t *testing.T) {
 			before := short(l)
 			next, err := s.apply(l, 0, sdk.PublishInfo{By: "ann"})
 			if short(l) != before {
-				t.Fatalf("%s changes the present document: %s, before %s", s.what, short(l), before)
+				t.Fatalf("%s changes the present document: %s, before %s", s.description, short(l), before)
 			}
 			if r := (&RefusedError{}); errors.As(err, &r) {
 				continue
 			}
 			if err != nil {
-				t.Fatalf("%s after %s: %v", s.what, before, err)
+				t.Fatalf("%s after %s: %v", s.description, before, err)
 			}
 			taken := 0.0
 			for _, s := range next.Sets {
 				taken += next.PercentOf(s.Name)
 			}
 			if taken != 100 {
-				t.Fatalf("%s after %s: %v %% of units have a set", s.what, before, taken)
+				t.Fatalf("%s after %s: %v %% of units have a set", s.description, before, taken)
 			}
 			for _, old := range l.Sets {
 				if next.Set(old.Name) == nil && l.PercentOf(old.Name) > 0 {
-					t.Fatalf("%s after %s removes a set that units take", s.what, before)
+					t.Fatalf("%s after %s removes a set that units take", s.description, before)
 				}
 			}
 			if l.Zero != nil && next.Zero != nil && next.PercentOf(l.Zero.Set) > 0 {
-				t.Fatalf("%s after %s gives units to the set that had a fault", s.what, before)
+				t.Fatalf("%s after %s gives units to the set that had a fault", s.description, before)
 			}
 			l = next
 		}

@@ -72,10 +72,10 @@ func (o *Over) String() string {
 	return text
 }
 
-// miss returns the updated note of a process, with the time since when it is gone. It returns nil
+// markIfGone returns the updated note of a process, with the time since when it is gone. It returns nil
 // if the line has none of the sets in the note any more.
-func miss(o line.Holder, l *line.Line, there []Process, now time.Time) *line.Holder {
-	if slices.ContainsFunc(there, func(p Process) bool { return p.Boot == o.Boot }) {
+func markIfGone(o line.Holder, l *line.Line, present []Process, now time.Time) *line.Holder {
+	if slices.ContainsFunc(present, func(p Process) bool { return p.Boot == o.Boot }) {
 		o.Gone = time.Time{}
 		return &o
 	}
@@ -89,39 +89,39 @@ func miss(o line.Holder, l *line.Line, there []Process, now time.Time) *line.Hol
 }
 
 // behind returns the processes that do not follow the document yet.
-func behind(all []Process, l *line.Line) (holds []store.Hold) {
+func behind(all []Process, l *line.Line) (blockers []store.Hold) {
 	for i := range all {
 		if p := &all[i]; p.Gone.IsZero() && p.Follows < l.Revision {
 			detail := fmt.Sprintf("at revision %d", p.Follows)
 			if p.Problem != "" {
 				detail += " (" + p.Problem + ")"
 			}
-			holds = append(holds, p.hold(store.Behind, detail))
+			blockers = append(blockers, p.blocker(store.Behind, detail))
 		}
 	}
-	return holds
+	return blockers
 }
 
-// holding returns the processes that prevent the removal of a set.
-func holding(all []Process, l *line.Line, set string) []store.Hold {
-	holds := behind(all, l)
+// retireBlockers returns the processes that prevent the removal of a set.
+func retireBlockers(all []Process, l *line.Line, set string) []store.Hold {
+	blockers := behind(all, l)
 	for i := range all {
 		p := &all[i]
 		units, held := p.Units[set]
 		switch {
 		case p.Gone.IsZero() && units > 0:
-			holds = append(holds, p.hold(store.Busy, fmt.Sprintf("with %d units on %s", units, set)))
+			blockers = append(blockers, p.blocker(store.Busy, fmt.Sprintf("with %d units on %s", units, set)))
 		case !p.Gone.IsZero() && held:
-			holds = append(holds, p.hold(store.Missing, fmt.Sprintf("since %s, and may have left units on %s: unknown until another process takes them over or you declare them ended",
+			blockers = append(blockers, p.blocker(store.Missing, fmt.Sprintf("since %s, and may have left units on %s: unknown until another process takes them over or you declare them ended",
 				p.Gone.Format(time.RFC3339), set)))
 		}
 	}
-	slices.SortStableFunc(holds, func(a, b store.Hold) int {
+	slices.SortStableFunc(blockers, func(a, b store.Hold) int {
 		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Boot, b.Boot))
 	})
-	return holds
+	return blockers
 }
 
-func (p *Process) hold(kind store.HoldKind, detail string) store.Hold {
+func (p *Process) blocker(kind store.HoldKind, detail string) store.Hold {
 	return store.Hold{Kind: kind, Service: p.Service, Host: p.Host, PID: p.PID, Boot: p.Boot, Detail: detail}
 }

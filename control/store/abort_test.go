@@ -21,7 +21,7 @@ func TestAbort(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				gateway := w.active()
 				if tt.busy {
 					w.counter(gateway).Begin(sdk.Blue)
@@ -61,7 +61,7 @@ func TestAbort(t *testing.T) {
 
 // An abort takes effect even if only the channel's document can be read.
 func TestAbortOfLastResort(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		w.memory.Put(sdk.IndexDataID, "broken: [")
 		w.memory.Put(HistoryPrefix+"checkout", "broken: [")
@@ -78,7 +78,7 @@ func TestAbortOfLastResort(t *testing.T) {
 
 // The only colour that is in cannot be aborted.
 func TestAbortNeedsTheOther(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Green); err != nil {
 			t.Fatal(err)
@@ -94,7 +94,7 @@ func TestAbortNeedsTheOther(t *testing.T) {
 
 // A hard abort does not wait, so it needs an earlier proof that the other colour is in.
 func TestAbortHardWithoutProof(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		w.store = New(w.memory, WithAuthor("bob@desk")) // without any earlier report
 		for boot, c := range w.clients {

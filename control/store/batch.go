@@ -81,45 +81,45 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	case !cert.Drained:
 		return nil, fmt.Errorf("channel %s: %s: a wait was forced: %w", channel, color, ErrNotDrained)
 	}
-	anew := false
+	recertified := false
 	switch a := n.After; {
 	case a == nil:
 	case len(a.Processes) == 0:
 		n.After = nil // all processes already had the new code of that deployment
 	case a.Certificate == nil || a.Certificate.Out == cert.Out:
-		anew = a.Anew
+		recertified = a.Anew
 	case n.Version == "":
-		return nil, refuse(Order, r.doc.Channel, "%s was certified anew since the last batch: without the version of the new code nobody knows who has it", color)
+		return nil, refuse(Order, r.doc.Channel, "%s was certified again since the last batch: give the version of the new code, so that restarted processes can be recognized", color)
 	default:
-		n.After, anew = nil, true
+		n.After, recertified = nil, true
 	}
-	look := &batchSearch{operation: r, Restart: n, cert: cert, own: cert.own(), anew: anew}
-	r.excuseCertified(ctx, look.own)
+	search := &batchSearch{operation: r, Restart: n, cert: cert, own: cert.own(), recertified: recertified}
+	r.excuseCertified(ctx, search.own)
 	waits, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	err = r.await(waits, "next batch of "+color.String(), r.cfg.timeout, func(ro *roster.Roster) []Hold {
-		look.search(ro)
-		if look.final != nil {
-			stop(look.final)
+		search.search(ro)
+		if search.final != nil {
+			stop(search.final)
 		}
-		return slices.Compact(sortHolds(look.holds))
+		return slices.Compact(sortBlockers(search.holds))
 	})
-	if look.final != nil {
-		return nil, look.final
+	if search.final != nil {
+		return nil, search.final
 	}
-	return look.found, err
+	return search.found, err
 }
 
 // batchSearch finds the next batch in the current reports.
 type batchSearch struct {
 	*operation
 	Restart
-	cert  *Certificate
-	own   map[string]bool // boot ids in the certificate
-	anew  bool            // some of the processes in the certificate may have the new code
-	found *Batch
-	holds []Hold
-	final error // an error that no further wait can resolve
+	cert        *Certificate
+	own         map[string]bool // boot ids in the certificate
+	recertified bool            // some of the processes in the certificate may have the new code
+	found       *Batch
+	holds       []Hold
+	final       error // an error that no further wait can resolve
 }
 
 func (l *batchSearch) search(ro *roster.Roster) {
@@ -128,7 +128,7 @@ func (l *batchSearch) search(ro *roster.Roster) {
 		return m.Report.Leaving || !fleet.OfColor(l.doc.Channel, l.cert.Color)(m.Report.Identity)
 	})
 	slices.SortStableFunc(present, func(a, b *fleet.Member) int { return cmp.Compare(a.Report.Identity.Host, b.Report.Identity.Host) })
-	l.found, l.holds = &Batch{Channel: l.doc.Name, Color: l.cert.Color, Processes: []Restarting{}, Services: map[string]batch.Last{}, Anew: l.anew}, nil
+	l.found, l.holds = &Batch{Channel: l.doc.Name, Color: l.cert.Color, Processes: []Restarting{}, Services: map[string]batch.Last{}, Anew: l.recertified}, nil
 	l.checkCertified(present)
 	part := *l.cert
 	part.Revision, part.Hash, part.At, part.By = l.doc.Revision, l.doc.Hash, time.Now().UTC().Truncate(time.Millisecond), l.cfg.author
@@ -163,7 +163,7 @@ func (l *batchSearch) checkCertified(present []*fleet.Member) {
 	}
 	l.holds = Judge(l.cert, l.doc.Channel, reports)
 	if slices.ContainsFunc(l.holds, func(h Hold) bool { return h.Kind == Started }) {
-		l.final = fmt.Errorf("channel %s: %s: %w: %s", l.doc.Name, l.cert.Color, ErrRevoked, summarizeHolds(l.holds))
+		l.final = fmt.Errorf("channel %s: %s: %w: %s", l.doc.Name, l.cert.Color, ErrRevoked, summarizeBlockers(l.holds))
 	}
 }
 
@@ -175,7 +175,7 @@ func (l *batchSearch) nextOf(svc string, of []*fleet.Member) (chosen []*fleet.Me
 		id := m.Report.Identity
 		fresh := !l.own[id.Boot]
 		if l.Version != "" {
-			fresh = id.Version == l.Version && (fresh || l.anew)
+			fresh = id.Version == l.Version && (fresh || l.recertified)
 		} else if fresh && version == "" {
 			version = id.Version
 		}
@@ -193,10 +193,10 @@ func (l *batchSearch) nextOf(svc string, of []*fleet.Member) (chosen []*fleet.Me
 		case batch.Unready:
 			l.holds = append(l.holds, held[why.Boot]...)
 		case batch.There:
-			l.holds = append(l.holds, holdOf(byBoot[why.Boot].Report.Identity, Outdated, "has not been restarted yet"))
+			l.holds = append(l.holds, blockerOf(byBoot[why.Boot].Report.Identity, Outdated, "has not been restarted yet"))
 		case batch.CameBack:
 			id := byBoot[why.Boot].Report.Identity
-			l.holds = append(l.holds, holdOf(id, Outdated, fmt.Sprintf("was started since the last batch and has the old code (%q)", id.Version)))
+			l.holds = append(l.holds, blockerOf(id, Outdated, fmt.Sprintf("was started since the last batch and has the old code (%q)", id.Version)))
 		case batch.Away:
 			short.Detail = fmt.Sprintf("%d of %d processes", len(of), max(now.Want, last.New+len(last.Old)))
 			l.holds = append(l.holds, short)
@@ -217,15 +217,15 @@ func (l *batchSearch) nextOf(svc string, of []*fleet.Member) (chosen []*fleet.Me
 func (l *batchSearch) readinessBlockers(m *fleet.Member, fresh bool, version string) (holds []Hold) {
 	id, up := m.Report.Identity, m.Up(time.Now())
 	if b, blocks := fleet.CheckConverged(l.doc.followed(), &m.Report); blocks {
-		holds = append(holds, holdsOf([]fleet.Blocker{b})...)
+		holds = append(holds, publicBlockers([]fleet.Blocker{b})...)
 	}
 	switch {
 	case !fresh:
-		return append(holds, holdsOf(certificate.OpenWork(&m.Report, l.doc.Name, l.cert.Out))...)
+		return append(holds, publicBlockers(certificate.OpenWork(&m.Report, l.doc.Name, l.cert.Out))...)
 	case id.Version != version:
-		holds = append(holds, holdOf(id, Outdated, fmt.Sprintf("is %q, another process %q", id.Version, version)))
+		holds = append(holds, blockerOf(id, Outdated, fmt.Sprintf("is %q, another process %q", id.Version, version)))
 	case up < l.Warm:
-		holds = append(holds, holdOf(id, Cold, fmt.Sprintf("up for %s of %s", up.Round(time.Second), l.Warm)))
+		holds = append(holds, blockerOf(id, Cold, fmt.Sprintf("up for %s of %s", up.Round(time.Second), l.Warm)))
 	}
 	return holds
 }

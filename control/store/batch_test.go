@@ -47,7 +47,7 @@ func (b *Batch) services() (names []string) {
 }
 
 func TestNextBatch(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.drainedShop()
 		n := Restart{Rule: batch.Rule{Alive: batch.Size{N: 25, Percent: true}}, Warm: 10 * time.Second}
 		given := map[string]bool{}
@@ -80,13 +80,13 @@ func TestNextBatch(t *testing.T) {
 }
 
 func TestNoBatch(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.shop()
 		if _, err := w.next(Restart{}); !errors.Is(err, ErrNotDrained) {
 			t.Errorf("of a colour that serves: %v", err)
 		}
 	})
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.drainedShop()
 		_, err := w.next(Restart{Services: []string{"stock"}})
 		_ = mustFail[*RuleError](t, err, "stock is none of its services")
@@ -119,7 +119,7 @@ func TestNoBatch(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = w.next(Restart{After: again})
-		_ = mustFail[*RuleError](t, err, "certified anew")
+		_ = mustFail[*RuleError](t, err, "certified again")
 		n.After = again
 		b, err := w.next(n)
 		if err != nil || len(b.Processes) != 2 {
@@ -147,7 +147,7 @@ func TestNoBatch(t *testing.T) {
 // Code that was fixed without a new version is deployed to all processes again. The last batch of
 // a complete deployment does not block the next deployment.
 func TestBatchesOfTheSameVersion(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.drainedShop()
 		var last *Batch
 		for range 2 {

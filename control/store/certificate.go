@@ -111,7 +111,7 @@ func (s *Store) saveCertificate(ctx context.Context, c *Certificate) error {
 	}
 	err = s.documents().Edit(ctx, certificateID(c.Channel, c.Color), func(string) (string, error) { return string(text), nil })
 	if err != nil {
-		return fmt.Errorf("certificate of %s/%s is not kept: %w", c.Channel, c.Color, err)
+		return fmt.Errorf("certificate of %s/%s was not stored: %w", c.Channel, c.Color, err)
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func (s *Store) checkCertificate(ctx context.Context, doc Doc, color sdk.Color, 
 		}
 		s.emit(Revoked{c})
 	}
-	return c, fmt.Errorf("channel %s: %s: %w: %s", doc.Name, color, ErrRevoked, summarizeHolds(c.Revoked.Why))
+	return c, fmt.Errorf("channel %s: %s: %w: %s", doc.Name, color, ErrRevoked, summarizeBlockers(c.Revoked.Why))
 }
 
 // lastCertificate reads the last certificate of a colour, valid or not.
@@ -203,7 +203,7 @@ func Judge(c *Certificate, ch *sdk.Channel, reports []sdk.Report) []Hold {
 		}
 		before[e.Boot] = was
 	}
-	return holdsOf(certificate.Recheck(ch, c.Color, before, reports))
+	return publicBlockers(certificate.Recheck(ch, c.Color, before, reports))
 }
 
 // Watch checks the certificate of a colour at each poll interval. It returns nil when the context

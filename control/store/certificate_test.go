@@ -12,7 +12,7 @@ import (
 
 // A start of work on a drained colour revokes its certificate permanently.
 func TestRevocation(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
 			t.Fatal(err)
@@ -29,7 +29,7 @@ func TestRevocation(t *testing.T) {
 		if err := <-watched; !errors.Is(err, ErrRevoked) || !strings.Contains(err.Error(), "payment/blue") {
 			t.Errorf("got %v, want a revocation that names payment/blue", err)
 		}
-		if !w.said("ALARM", "payment/blue") {
+		if !w.hasEvent("ALARM", "payment/blue") {
 			t.Errorf("no alarm:\n%s", w.log())
 		}
 		st, err := w.store.Status(w.ctx, "checkout")
@@ -75,7 +75,7 @@ func TestRepair(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				w.active()
 				if _, err := w.store.Share(w.ctx, "checkout", share(1, 9)); err != nil {
 					t.Fatal(err)

@@ -57,7 +57,7 @@ func (r *operation) certify(ctx context.Context, color sdk.Color) (*Certificate,
 			continue
 		}
 		if r.cfg.force {
-			r.forcedWaits = append(r.forcedWaits, "quiet time: "+summarizeHolds(moved))
+			r.forcedWaits = append(r.forcedWaits, "quiet time: "+summarizeBlockers(moved))
 			return r.issueCertificate(ctx, color, out, r.cfg.quiet)
 		}
 		return nil, &WaitError{Channel: r.doc.Name, What: color.String() + " to stay quiet", Revision: r.doc.Revision, After: time.Since(began), Holds: moved}
@@ -69,7 +69,7 @@ func (r *operation) certify(ctx context.Context, color sdk.Color) (*Certificate,
 func (r *operation) awaitQuietTime(ctx context.Context, color sdk.Color, out int64, before map[string]certificate.Counts) ([]Hold, error) {
 	own := fleet.OfColor(r.doc.Channel, color)
 	moved := func(ro *roster.Roster) []Hold {
-		return holdsOf(certificate.StartedSince(ro.Roster, r.doc.Name, color, before, own))
+		return publicBlockers(certificate.StartedSince(ro.Roster, r.doc.Name, color, before, own))
 	}
 	r.emit(Settling{r.doc.Name, color.String() + " stays quiet", r.cfg.quiet})
 	r.progressAt = time.Now()
@@ -97,7 +97,7 @@ func (r *operation) certificateBlockers(ctx context.Context, color sdk.Color, ou
 	}
 	var held []Hold
 	r.roster.With(func(ro *roster.Roster) {
-		held = holdsOf(certificate.Check(ro.Roster, r.doc.followed(), color, out, before, r.need))
+		held = publicBlockers(certificate.Check(ro.Roster, r.doc.followed(), color, out, before, r.need))
 	})
 	return held, nil
 }

@@ -30,12 +30,12 @@ type testCluster struct {
 	skew    func(boot string) time.Duration
 }
 
-// inWorld runs f in a synctest bubble.
-func inWorld(t *testing.T, f func(t *testing.T, w *testCluster)) {
+// withCluster runs f in a synctest bubble.
+func withCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &testCluster{t: t, ctx: t.Context(), memory: NewMemory(), clients: map[string]*sdk.Client{}, cut: map[string]*atomic.Bool{}}
-		w.store = New(w.memory, WithAuthor("ann@desk"), WithObserver(w.saw))
+		w.store = New(w.memory, WithAuthor("ann@desk"), WithObserver(w.record))
 		defer func() {
 			for boot := range w.clients {
 				w.stop(boot)
@@ -144,14 +144,14 @@ func (w *testCluster) doc() Doc {
 	return doc
 }
 
-func (w *testCluster) saw(e Event) {
+func (w *testCluster) record(e Event) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.events = append(w.events, e)
 }
 
-// said reports whether an event's text contains all of the words.
-func (w *testCluster) said(words ...string) bool {
+// hasEvent reports whether an event's text contains all of the words.
+func (w *testCluster) hasEvent(words ...string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, e := range w.events {

@@ -42,7 +42,7 @@ func (s *Store) applyDeadOptions(ro *roster.Roster) {
 		hosts, named := s.cfg.alive[id.Service]
 		switch {
 		case s.cfg.dead[id.Boot]:
-			ro.DeclareDead(id.Boot, s.cfg.author, cmp.Or(s.cfg.note, "named as dead by who moves the channel"))
+			ro.DeclareDead(id.Boot, s.cfg.author, cmp.Or(s.cfg.note, "declared dead by the operator"))
 		case named && !hosts[id.Host]:
 			ro.DeclareDead(id.Boot, s.cfg.author, "its host "+id.Host+" is not among those of the service")
 		}
@@ -68,7 +68,7 @@ func (r *operation) missing(ctx context.Context) (ids []sdk.Identity, err error)
 		return nil
 	})
 	if len(holds) > 0 {
-		return nil, errors.New(summarizeHolds(holds))
+		return nil, errors.New(summarizeBlockers(holds))
 	}
 	return ids, nil
 }
@@ -91,11 +91,11 @@ func (s *Store) DeclareDead(ctx context.Context, channel, reason string, boots .
 	}
 	var names []string
 	for _, id := range ids {
-		names = append(names, holdOf(id, Missing, "").String())
+		names = append(names, blockerOf(id, Missing, "").String())
 	}
 	for _, boot := range boots {
 		if !slices.ContainsFunc(ids, func(id sdk.Identity) bool { return id.Boot == boot }) {
-			return fmt.Errorf("channel %s: %w: %q; missed are: %s", channel, ErrNotMissing, boot, cmp.Or(strings.Join(names, ", "), "none"))
+			return fmt.Errorf("channel %s: %w: %q; missing: %s", channel, ErrNotMissing, boot, cmp.Or(strings.Join(names, ", "), "none"))
 		}
 	}
 	r.roster.With(func(ro *roster.Roster) {

@@ -55,7 +55,7 @@ func (s *Store) WaitDeployed(ctx context.Context, channel string, color sdk.Colo
 		},
 	}
 	return r.doc, r.await(ctx, "new code on "+color.String(), r.cfg.timeout, func(ro *roster.Roster) []Hold {
-		return append(r.unconverged(ro), holdsOf(ro.Undeployed(r.doc.Channel, color, want, time.Now()))...)
+		return append(r.unconverged(ro), publicBlockers(ro.Undeployed(r.doc.Channel, color, want, time.Now()))...)
 	})
 }
 

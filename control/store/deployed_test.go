@@ -10,7 +10,7 @@ import (
 // A colour is deployed when all its processes report, have one version and are warm. The old
 // processes may disappear without a goodbye, even if another store has created the certificate.
 func TestWaitDeployed(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
 			t.Fatal(err)
@@ -52,7 +52,7 @@ func TestWaitDeployed(t *testing.T) {
 
 // A deployment does not restart processes that represent instances without the SDK.
 func TestGuardedIsNotDeployed(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		for _, c := range sdk.Colors {
 			w.start("stock", c, sdk.Guarded)
 		}
@@ -73,7 +73,7 @@ func TestGuardedIsNotDeployed(t *testing.T) {
 // A deployment is complete when as many processes are back as were certified. If half of the
 // processes of a service never start, the colour stays out.
 func TestDeployedWithFewerProcesses(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.start("order", sdk.Blue, "v1")
 		w.active()
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {

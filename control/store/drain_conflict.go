@@ -31,7 +31,7 @@ func (r *operation) checkDrains(ctx context.Context, colors ...sdk.Color) error 
 	if !r.doc.IsActive() || r.cfg.force || r.cfg.fence != 0 || by == r.cfg.author {
 		return nil
 	}
-	if time.Since(at) >= max(r.cfg.timeout, r.cfg.quiet, r.cfg.linger) {
+	if time.Since(at) >= max(r.cfg.timeout, r.cfg.quiet, r.cfg.consumeGrace) {
 		return nil // by now, an active operation would have published again
 	}
 	for _, color := range colors {

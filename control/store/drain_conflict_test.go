@@ -18,7 +18,7 @@ func TestStepsDuringADrain(t *testing.T) {
 		"finish":  func(w *testCluster, s *Store) error { _, err := s.Finish(w.ctx, "checkout"); return err },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				w.active()
 				closed := make(chan error, 1)
 				go func() {
@@ -46,7 +46,7 @@ func TestStepsDuringADrain(t *testing.T) {
 
 // A drain that was given up does not block other operators after the timeout.
 func TestStepsAfterADrain(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		next, err := Withhold(w.doc().Channel, sdk.Blue)
 		if err != nil {
@@ -66,8 +66,8 @@ func TestStepsAfterADrain(t *testing.T) {
 	})
 }
 
-func TestConflictNamesWhoAndWhat(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+func TestConflictNamesAuthorAndChange(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		r, err := w.store.beginOperation(w.ctx, "checkout")
 		if err != nil {
@@ -85,7 +85,7 @@ func TestConflictNamesWhoAndWhat(t *testing.T) {
 }
 
 func TestMissingProcessIsExpected(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		all, err := w.store.Status(w.ctx, "checkout")
 		if err != nil {
@@ -104,7 +104,7 @@ func TestMissingProcessIsExpected(t *testing.T) {
 
 // Configure, Delete and Repair publish without an operation.
 func TestConflictOutsideAnOperationNamesAuthor(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.shop()
 		stale := w.doc()
 		if _, err := w.another().Configure(w.ctx, "checkout", Basics{WhenEmpty: sdk.Fail}); err != nil {

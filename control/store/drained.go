@@ -31,7 +31,7 @@ type NotDrainedError struct {
 // Error returns the state of the colour and its blockers, one per line.
 func (e *NotDrainedError) Error() string {
 	summary := fmt.Sprintf("channel %s: after %s %s is %s: %v", e.Channel, e.After.Round(time.Second), e.Color, e.State, ErrNotDrained)
-	return barrier.ErrorText(summary, nil, e.Holds, maxHoldsInText)
+	return barrier.ErrorText(summary, nil, e.Holds, maxBlockersInText)
 }
 
 // Unwrap returns [ErrNotDrained].
@@ -54,7 +54,7 @@ const measureAfter = 20 * time.Second
 // [ErrRevoked] if the certificate was revoked.
 func (s *Store) WaitDrained(ctx context.Context, channel string, color sdk.Color) (*Certificate, error) {
 	began := time.Now()
-	var out, told time.Time // out: since when the colour is out at the current revision
+	var out, progressAt time.Time // out: since when the colour is out at the current revision
 	revision := int64(0)
 	for {
 		doc, err := s.Document(ctx, channel)
@@ -87,8 +87,8 @@ func (s *Store) WaitDrained(ctx context.Context, channel string, color sdk.Color
 			}
 			return nil, &NotDrainedError{channel, color, describeStage(doc, color), after, s.remainingWork(ctx, doc, color)}
 		}
-		if s.cfg.progress > 0 && time.Since(told) >= s.cfg.progress {
-			told = time.Now()
+		if s.cfg.progress > 0 && time.Since(progressAt) >= s.cfg.progress {
+			progressAt = time.Now()
 			s.emit(Progress{channel, color.String() + " is " + describeStage(doc, color), after, s.cfg.timeout, s.remainingWork(ctx, doc, color)})
 		}
 		if !pause.For(ctx, s.cfg.poll) {
@@ -116,5 +116,5 @@ func (s *Store) remainingWork(ctx context.Context, doc Doc, color sdk.Color) []H
 		return []Hold{{Kind: Unreadable, Detail: err.Error()}}
 	}
 	ro := s.currentRoster(ctx, doc, reports)
-	return holdsOf(certificate.Check(ro.Roster, doc.followed(), color, doc.Revision, certificate.Count(ro.Roster, doc.Name, color, anyProcess), s.need))
+	return publicBlockers(certificate.Check(ro.Roster, doc.followed(), color, doc.Revision, certificate.Count(ro.Roster, doc.Name, color, anyProcess), s.need))
 }

@@ -53,7 +53,7 @@ func (w *testCluster) jobsOf(service string, color sdk.Color) *jobs {
 
 // A running job blocks the certificate. A job that starts later revokes it.
 func TestJobsAreCertified(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		j := w.jobsOf("payment", sdk.Blue)
 		j.set(func(j *jobs) { j.work.Running, j.work.Starts = 1, 1 })
@@ -86,18 +86,18 @@ func TestJobsAreCertified(t *testing.T) {
 		}
 		j.set(func(j *jobs) { j.work.Starts++ })
 		<-time.After(time.Minute)
-		if _, err := s.Certificate(w.ctx, "checkout", sdk.Blue); !errors.Is(err, ErrRevoked) || !strings.Contains(err.Error(), "1 job items since the certificate") {
+		if _, err := s.Certificate(w.ctx, "checkout", sdk.Blue); !errors.Is(err, ErrRevoked) || !strings.Contains(err.Error(), "1 job shards since the certificate") {
 			t.Errorf("after a start: %v, want it revoked", err)
 		}
-		if !w.said("ALARM", "payment/blue") {
+		if !w.hasEvent("ALARM", "payment/blue") {
 			t.Error("no alarm")
 		}
 	})
 }
 
 // An adapter that declares jobs but does not report their state blocks the certificate.
-func TestSilentJobsHold(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+func TestSilentJobsBlock(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		for _, c := range w.clients {
 			if id := c.Identity(); id.Service == "order" && id.Color == sdk.Blue {
@@ -115,7 +115,7 @@ func TestSilentJobsHold(t *testing.T) {
 func TestClockSkew(t *testing.T) {
 	for _, sign := range []time.Duration{-1, 0, 1} {
 		t.Run(fmt.Sprint(sign*5*time.Minute), func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				n := 0
 				w.skew = func(string) time.Duration {
 					n++
@@ -160,7 +160,7 @@ func TestClockSkew(t *testing.T) {
 // A process that loses its connection to the backend while it still serves blocks the
 // certificate. This holds for the store that saw its reports and for a later one.
 func TestCutWhileServing(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		var boot string
 		for b, c := range w.clients {
@@ -183,8 +183,8 @@ func TestCutWhileServing(t *testing.T) {
 
 // An instance without a process that reports blocks the close. If the instance appears after the
 // close has begun, it blocks the certificate.
-func TestStrangersHold(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+func TestUnreportedInstancesBlock(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		hosts := map[string][]Instance{"order": {{"10.0.0.1:20000", sdk.Blue}, {"10.0.0.1:20001", sdk.Blue}, {"10.0.0.2:20000", sdk.Blue}}}
 		s := w.another(WithRegistry(func(context.Context, []string) (map[string][]Instance, error) {
@@ -208,8 +208,8 @@ func TestStrangersHold(t *testing.T) {
 
 // A registry without any of the registered processes is the wrong one. No step may conclude from
 // it that no instances are left.
-func TestWrongRegistryHolds(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+func TestWrongRegistryBlocks(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.shop()
 		for _, c := range w.clients {
 			c.AddPart("provider", sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
@@ -252,7 +252,7 @@ func TestWrongRegistryHolds(t *testing.T) {
 
 // WaitDrained waits for the operation that drains the colour, and does not disturb it.
 func TestWaitDrained(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		s := w.another(WithTimeout(3*time.Minute), WithProgress(time.Second))
 		type result struct {
@@ -276,7 +276,7 @@ func TestWaitDrained(t *testing.T) {
 				t.Errorf("got %+v, %v, want the certificate of who closed it", r.cert, r.err)
 			}
 		}
-		if !w.said("59s of 3m0s: blue is full") {
+		if !w.hasEvent("59s of 3m0s: blue is full") {
 			t.Errorf("no progress:\n%s", w.log())
 		}
 	})
@@ -287,7 +287,7 @@ func TestWaitDrained(t *testing.T) {
 func TestWaitDrainedMeasures(t *testing.T) {
 	for _, byRunner := range []bool{false, true} {
 		t.Run(fmt.Sprintf("by runner %v", byRunner), func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				w.active()
 				s := w.another()
 				if byRunner {
@@ -315,7 +315,7 @@ func TestWaitDrainedMeasures(t *testing.T) {
 }
 
 func TestWaitDrainedNames(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		for _, c := range w.clients {
 			if c.Identity().Service == "gateway" {
@@ -338,7 +338,7 @@ func TestWaitDrainedNames(t *testing.T) {
 // If two operators drain one colour at the same time, each of them may get a conflict. The colour
 // is certified in the end.
 func TestTwoOperatorsClose(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		errs := make(chan error, 2)
 		for range 2 {

@@ -17,7 +17,7 @@ var (
 	ErrRevoked = errors.New("the certificate is revoked")
 	// ErrFenced is returned to a release runner after a newer runner, or an operator, has
 	// published.
-	ErrFenced = errors.New("somebody newer runs the release")
+	ErrFenced = errors.New("a newer runner or an operator controls the release")
 	// ErrNotDrained means that a colour has no certificate, or cannot get one because it is not
 	// out.
 	ErrNotDrained = errors.New("the colour is not drained")
@@ -61,13 +61,13 @@ type WaitError struct {
 	Cause    error // why the wait ended, if it did not exceed its limit
 }
 
-// maxHoldsInText keeps the error text readable if there are many blockers. Holds has all of them.
-const maxHoldsInText = 12
+// maxBlockersInText keeps the error text readable if there are many blockers. Holds has all of them.
+const maxBlockersInText = 12
 
 // Error returns the condition of the wait and its blockers, one per line.
 func (e *WaitError) Error() string {
 	summary := fmt.Sprintf("channel %s: waited %s for %s at revision %d", e.Channel, e.After.Round(time.Millisecond), e.What, e.Revision)
-	return barrier.ErrorText(summary, e.Cause, e.Holds, maxHoldsInText)
+	return barrier.ErrorText(summary, e.Cause, e.Holds, maxBlockersInText)
 }
 
 // Unwrap returns the reason why the wait ended, or nil if it exceeded its limit.

@@ -128,14 +128,14 @@ func (e Published) String() string {
 
 // String implements [fmt.Stringer].
 func (e Waiting) String() string {
-	return fmt.Sprintf("%s: waiting for %s at revision %d: %s", e.Channel, e.What, e.Revision, summarizeHolds(e.Holds))
+	return fmt.Sprintf("%s: waiting for %s at revision %d: %s", e.Channel, e.What, e.Revision, summarizeBlockers(e.Holds))
 }
 
 // String implements [fmt.Stringer].
 func (e Progress) String() string {
 	text := fmt.Sprintf("%s: %s of %s: %s", e.Channel, e.After.Round(time.Second), e.Limit, e.What)
 	if len(e.Holds) > 0 {
-		text += ": " + summarizeHolds(e.Holds)
+		text += ": " + summarizeBlockers(e.Holds)
 	}
 	return text
 }
@@ -143,7 +143,7 @@ func (e Progress) String() string {
 // String implements [fmt.Stringer].
 func (e Passed) String() string {
 	if len(e.Forced) > 0 {
-		return fmt.Sprintf("%s: FORCED past %s at revision %d: %s", e.Channel, e.What, e.Revision, summarizeHolds(e.Forced))
+		return fmt.Sprintf("%s: FORCED past %s at revision %d: %s", e.Channel, e.What, e.Revision, summarizeBlockers(e.Forced))
 	}
 	return fmt.Sprintf("%s: %s at revision %d (%d processes, %s)", e.Channel, e.What, e.Revision, e.Processes, e.Took.Round(time.Millisecond))
 }
@@ -155,7 +155,7 @@ func (e Settling) String() string {
 
 // String implements [fmt.Stringer].
 func (e Restarted) String() string {
-	return fmt.Sprintf("%s: %s starts again: %s", e.Channel, e.What, summarizeHolds(e.Why))
+	return fmt.Sprintf("%s: %s starts again: %s", e.Channel, e.What, summarizeBlockers(e.Why))
 }
 
 // String implements [fmt.Stringer].
@@ -170,15 +170,15 @@ func (e Certified) String() string {
 
 // String implements [fmt.Stringer].
 func (e Revoked) String() string {
-	return fmt.Sprintf("%s: ALARM: the certificate of %s is revoked: %s", e.Certificate.Channel, e.Certificate.Color, summarizeHolds(e.Certificate.Revoked.Why))
+	return fmt.Sprintf("%s: ALARM: the certificate of %s is revoked: %s", e.Certificate.Channel, e.Certificate.Color, summarizeBlockers(e.Certificate.Revoked.Why))
 }
 
 // String implements [fmt.Stringer].
 func (e Warned) String() string { return fmt.Sprintf("%s: warning: %s", e.Channel, e.Text) }
 
-// maxHoldsInEvent keeps the text of an event on one readable line.
-const maxHoldsInEvent = 4
+// maxBlockersInEvent keeps the text of an event on one readable line.
+const maxBlockersInEvent = 4
 
-func summarizeHolds(holds []Hold) string {
-	return strings.Join(barrier.Describe(holds, maxHoldsInEvent), "; ")
+func summarizeBlockers(holds []Hold) string {
+	return strings.Join(barrier.Describe(holds, maxBlockersInEvent), "; ")
 }

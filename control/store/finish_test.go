@@ -10,7 +10,7 @@ import (
 
 // A caller that does not see all instances of one idle channel does not block other channels.
 func TestFinishWaitsForItsOwnChannel(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		w.clients[gateway].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []string {
 			if ch.Name == "a" {

@@ -11,7 +11,7 @@ import (
 func TestGoodbyeBetweenCommands(t *testing.T) {
 	for name, lost := range map[string]bool{"in good order": false, "lost": true} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				gateway := w.active()
 				if lost {
 					w.lose(gateway)

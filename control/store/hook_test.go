@@ -13,14 +13,14 @@ import (
 
 // Each publish calls the hooks once, in order, after the document is in force.
 func TestHooksFollowEveryPublish(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
-		var told []string
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		var progressAt []string
 		w.store = w.store.With(WithHook(time.Second, func(ctx context.Context, p Published) error {
 			doc, err := w.store.Document(ctx, p.Channel)
 			if err != nil || doc.Revision != p.Revision {
 				t.Errorf("called for revision %d while the document says %d, %v", p.Revision, doc.Revision, err)
 			}
-			told = append(told, fmt.Sprintf("%s %s %d:%d", p.State, p.Channel, p.Share.Blue, p.Share.Green))
+			progressAt = append(progressAt, fmt.Sprintf("%s %s %d:%d", p.State, p.Channel, p.Share.Blue, p.Share.Green))
 			return nil
 		}))
 		w.active()
@@ -29,8 +29,8 @@ func TestHooksFollowEveryPublish(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if want := []string{"active checkout 1:99", "active checkout 0:1"}; len(told) < 3 || !slices.Equal(told[len(told)-2:], want) {
-			t.Errorf("the hook was told %q, want at last %q", told, want)
+		if want := []string{"active checkout 1:99", "active checkout 0:1"}; len(progressAt) < 3 || !slices.Equal(progressAt[len(progressAt)-2:], want) {
+			t.Errorf("the hook was told %q, want at last %q", progressAt, want)
 		}
 		events := 0
 		for _, e := range w.events {
@@ -38,8 +38,8 @@ func TestHooksFollowEveryPublish(t *testing.T) {
 				events++
 			}
 		}
-		if len(told) != events {
-			t.Errorf("%d calls for %d publishes", len(told), events)
+		if len(progressAt) != events {
+			t.Errorf("%d calls for %d publishes", len(progressAt), events)
 		}
 	})
 }
@@ -57,7 +57,7 @@ func TestHookThatFails(t *testing.T) {
 		{"panics", func(context.Context, Published) error { panic("nil map") }, "panic: nil map"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				w.active()
 				after := 0
 				w.store = w.store.With(WithHook(3*time.Second, c.hook),
@@ -70,7 +70,7 @@ func TestHookThatFails(t *testing.T) {
 				if took := time.Since(began); took > 10*time.Second {
 					t.Errorf("took %v", took)
 				}
-				if !w.said("warning", "the publish stands", c.want) {
+				if !w.hasEvent("warning", "the publish stands", c.want) {
 					t.Errorf("nothing says so:\n%s", w.log())
 				}
 				if after != 1 {

@@ -223,7 +223,7 @@ func (s *Store) publishChannel(ctx context.Context, ch *sdk.Channel, old, note s
 	s.emit(event)
 	defer s.runHooks(ctx, event)
 	if doc.Index, err = s.documents().RecordRevision(ctx, ch.Name, ch.Revision); err != nil {
-		return doc, fmt.Errorf("channel %s: revision %d is published, but not in the index (repair mends that): %w", ch.Name, ch.Revision, err)
+		return doc, fmt.Errorf("channel %s: revision %d is published, but not in the index (run bluegreen repair): %w", ch.Name, ch.Revision, err)
 	}
 	if err := s.Remember(ctx, doc.Name, Entry{doc.Revision, doc.Publish.At, doc.Publish.By, doc.Publish.Note, doc.Text}); err != nil {
 		s.emit(Warned{ch.Name, "not in the history: " + err.Error()})

@@ -59,7 +59,7 @@ func laneViews(ix *sdk.Index, agents []sdk.Report) []LaneView {
 	for name, l := range ix.Lanes {
 		byName[name] = &LaneView{Name: name, Lane: l}
 	}
-	strangers := map[string]*LaneView{}
+	undefined := map[string]*LaneView{}
 	for i := range agents {
 		id := agents[i].Identity
 		for _, name := range agents[i].InLanes {
@@ -72,15 +72,15 @@ func laneViews(ix *sdk.Index, agents []sdk.Report) []LaneView {
 		}
 		v := byName[id.Lane]
 		if v == nil {
-			if v = strangers[id.Lane]; v == nil {
+			if v = undefined[id.Lane]; v == nil {
 				v = &LaneView{Name: id.Lane}
-				strangers[id.Lane] = v
+				undefined[id.Lane] = v
 			}
 		}
 		v.Processes = append(v.Processes, LaneProcess{id.Service, id.Host, id.Version, !slices.Contains(v.Services, id.Service)})
 	}
-	views := make([]LaneView, 0, len(byName)+len(strangers))
-	for _, group := range []map[string]*LaneView{byName, strangers} {
+	views := make([]LaneView, 0, len(byName)+len(undefined))
+	for _, group := range []map[string]*LaneView{byName, undefined} {
 		for _, name := range slices.Sorted(maps.Keys(group)) {
 			v := group[name]
 			for _, service := range v.Services {
@@ -196,7 +196,7 @@ func (s *Store) awaitLane(ctx context.Context, name, what string, holds func(*sd
 			}
 			for i := range reports {
 				if id := reports[i].Identity; !reports[i].Leaving && holds(&reports[i]) {
-					blockers, processes = append(blockers, holdOf(id, Busy, "")), append(processes, id.Service+" on "+id.Host)
+					blockers, processes = append(blockers, blockerOf(id, Busy, "")), append(processes, id.Service+" on "+id.Host)
 				}
 			}
 			return blockers, nil

@@ -130,7 +130,7 @@ func (s *Store) lintChannel(ctx context.Context, name string, indexed int64) (Do
 	if n := len(entries); n > 0 && entries[n-1].Document != text {
 		findings = append(findings, Finding{Problem, where,
 			fmt.Sprintf("is not the document of the history's revision %d by %s: edited elsewhere or restored", entries[n-1].Revision, entries[n-1].By),
-			"look at it, then bluegreen repair " + name})
+			"check it, then run bluegreen repair " + name})
 	}
 	return Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}, findings, nil
 }
@@ -188,7 +188,7 @@ func (s *Store) lintAgents(ctx context.Context, doc Doc, reports []sdk.Report) (
 	r := roster.New()
 	r.Observe(time.Now(), reports)
 	if doc.IsActive() {
-		for _, h := range holdsOf(r.Unconverged(doc.followed(), s.need)) {
+		for _, h := range publicBlockers(r.Unconverged(doc.followed(), s.need)) {
 			severity := Notice
 			if h.Kind == Differs {
 				severity = Problem
@@ -199,7 +199,7 @@ func (s *Store) lintAgents(ctx context.Context, doc Doc, reports []sdk.Report) (
 	for _, c := range sdk.Colors {
 		cert, err := s.checkCertificate(ctx, doc, c, reports)
 		if cert != nil && cert.Revoked != nil {
-			findings = append(findings, Finding{Problem, "channel " + doc.Name, fmt.Sprintf("%s is out, but has started work: %s", c, summarizeHolds(cert.Revoked.Why)), "do not restart it; bluegreen wait --drained measures again"})
+			findings = append(findings, Finding{Problem, "channel " + doc.Name, fmt.Sprintf("%s is out, but has started work: %s", c, summarizeBlockers(cert.Revoked.Why)), "do not restart it; bluegreen wait --drained measures again"})
 		} else if err != nil {
 			return nil, err
 		}

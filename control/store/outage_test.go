@@ -45,7 +45,7 @@ func (b *awayOnce) Publish(ctx context.Context, dataID, content, old string) err
 }
 
 func TestOutageBetweenDocumentAndIndexEndsNothing(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		backend := &awayOnce{Memory: w.memory}
 		w.store.backend = backend

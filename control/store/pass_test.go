@@ -11,7 +11,7 @@ import (
 // A guest can use a colour that has no share. A colour that closes loses its guests.
 func TestGuests(t *testing.T) {
 	key := base64.StdEncoding.EncodeToString(make([]byte, 32))
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		ann := sdk.Guest{Name: "ann", Color: sdk.Blue, Until: time.Now().Add(24 * time.Hour)}
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {

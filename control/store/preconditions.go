@@ -13,11 +13,11 @@ import (
 // instances without the SDK.
 func (r *operation) refuseUncoloured() error {
 	var holds []Hold
-	r.roster.With(func(ro *roster.Roster) { holds = holdsOf(ro.WithoutColor(r.doc.Channel)) })
+	r.roster.With(func(ro *roster.Roster) { holds = publicBlockers(ro.WithoutColor(r.doc.Channel)) })
 	if len(holds) == 0 {
 		return nil
 	}
-	text := "processes without a colour cannot be drained: " + summarizeHolds(holds)
+	text := "processes without a colour cannot be drained: " + summarizeBlockers(holds)
 	if !r.cfg.allowNeutral {
 		return refuse(Order, r.doc.Channel, "%s", text)
 	}

@@ -9,25 +9,25 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// seer is an adapter that follows all rules and reports given observations.
-type seer struct {
-	client *sdk.Client
-	sights atomic.Pointer[sdk.Sights]
+// fakeObserver is an adapter that follows all rules and reports given observations.
+type fakeObserver struct {
+	client       *sdk.Client
+	observations atomic.Pointer[sdk.Sights]
 }
 
-func (s *seer) Behind(*sdk.Channel) []string { return nil }
+func (s *fakeObserver) Behind(*sdk.Channel) []string { return nil }
 
-func (s *seer) Observe() sdk.Sights { return *s.sights.Load() }
+func (s *fakeObserver) Observe() sdk.Sights { return *s.observations.Load() }
 
-func (s *seer) sees(x sdk.Sights) {
-	s.sights.Store(&x)
+func (s *fakeObserver) sees(x sdk.Sights) {
+	s.observations.Store(&x)
 	s.client.Recheck()
 }
 
 // seeing adds a seer to a process.
-func (w *testCluster) seeing(boot string, x sdk.Sights) *seer {
-	s := &seer{client: w.clients[boot]}
-	s.sights.Store(&x)
+func (w *testCluster) seeing(boot string, x sdk.Sights) *fakeObserver {
+	s := &fakeObserver{client: w.clients[boot]}
+	s.observations.Store(&x)
 	s.client.AddPart("rpc", s)
 	<-time.After(time.Minute)
 	return s
@@ -35,9 +35,9 @@ func (w *testCluster) seeing(boot string, x sdk.Sights) *seer {
 
 // Callers report instances without a colour that have no SDK.
 func TestNeutralInstancesThatCallersSee(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.shop()
-		eyes := w.seeing(gateway, sdk.Sights{Uncoloured: []sdk.Sighting{
+		observer := w.seeing(gateway, sdk.Sights{Uncoloured: []sdk.Sighting{
 			{Service: "order", Address: "10.0.0.1:20880"}, {Service: "legacy", Address: "10.0.0.2:20880"},
 		}})
 		_, err := w.store.Activate(w.ctx, "checkout", sdk.Release{ID: "r1"})
@@ -45,19 +45,19 @@ func TestNeutralInstancesThatCallersSee(t *testing.T) {
 		if strings.Contains(err.Error(), "legacy") {
 			t.Errorf("the refusal names a service that is in no channel: %v", err)
 		}
-		eyes.sees(sdk.Sights{})
+		observer.sees(sdk.Sights{})
 		<-time.After(time.Minute)
 		if _, err := w.store.Activate(w.ctx, "checkout", sdk.Release{ID: "r1"}); err != nil {
 			t.Fatalf("after the instance is gone: %v", err)
 		}
-		eyes.sees(sdk.Sights{Uncoloured: []sdk.Sighting{{Service: "payment", Address: "10.0.0.3:20880"}}})
+		observer.sees(sdk.Sights{Uncoloured: []sdk.Sighting{{Service: "payment", Address: "10.0.0.3:20880"}}})
 		<-time.After(time.Minute)
 		_, err = w.store.Close(w.ctx, "checkout", sdk.Blue)
 		_ = mustFail[*RuleError](t, err, "payment/neutral", "10.0.0.3:20880")
 		if _, err := w.store.With(WithNeutral(true)).Close(w.ctx, "checkout", sdk.Blue); err != nil {
 			t.Errorf("allowed: %v", err)
 		}
-		if !w.said("warning", "10.0.0.3:20880") {
+		if !w.hasEvent("warning", "10.0.0.3:20880") {
 			t.Error("no warning")
 		}
 		_, err = w.store.Open(w.ctx, "checkout", sdk.Blue)
@@ -67,7 +67,7 @@ func TestNeutralInstancesThatCallersSee(t *testing.T) {
 
 // A second release is refused if callers see one interface with services of both channels.
 func TestInterfaceOfTwoChannels(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		if _, err := w.store.Create(w.ctx, "goods", []string{"stock"}); err != nil {
 			t.Fatal(err)
@@ -94,7 +94,7 @@ func TestInterfaceOfTwoChannels(t *testing.T) {
 		if _, err := w.store.Activate(w.ctx, "aside", sdk.Release{ID: "r3"}); err != nil {
 			t.Errorf("a channel that shares nothing: %v", err)
 		}
-		if _, err := w.store.With(WithForce(true)).Activate(w.ctx, "goods", sdk.Release{ID: "r2"}); err != nil || !w.said("warning", "order and stock") {
+		if _, err := w.store.With(WithForce(true)).Activate(w.ctx, "goods", sdk.Release{ID: "r2"}); err != nil || !w.hasEvent("warning", "order and stock") {
 			t.Errorf("forced: %v, and no warning", err)
 		}
 	})

@@ -77,7 +77,7 @@ func (r *operation) awaitAllReport(ctx context.Context) error {
 	if r.cfg.registry == nil {
 		return nil
 	}
-	return r.awaitBeforePublish(ctx, "everybody in the registry to report", r.registryBlockers)
+	return r.awaitBeforePublish(ctx, "all registered instances to report", r.registryBlockers)
 }
 
 // awaitBeforePublish waits for a condition that must be true before the first publish. It reads the
@@ -100,7 +100,7 @@ func (r *operation) awaitBeforePublish(ctx context.Context, what string, cond fu
 	if !r.cfg.force {
 		return r.waitError(what, end)
 	}
-	r.forcedWaits = append(r.forcedWaits, what+": "+summarizeHolds(end.Blockers))
+	r.forcedWaits = append(r.forcedWaits, what+": "+summarizeBlockers(end.Blockers))
 	return nil
 }
 
@@ -113,5 +113,5 @@ func (r *operation) registryBlockers(ro *roster.Roster) []Hold {
 			blockers = append(blockers, certificate.WithoutReports(ro.Roster, r.doc.Channel, c)...)
 		}
 	}
-	return holdsOf(blockers)
+	return publicBlockers(blockers)
 }

@@ -40,7 +40,7 @@ func (b *refusing) Publish(ctx context.Context, dataID, content, old string) err
 
 // An operation survives a short outage of the backend between two publishes. It fails if the
 // backend was never available, refuses the request, or stays unavailable.
-func TestPatience(t *testing.T) {
+func TestRetryTimeout(t *testing.T) {
 	away := errors.New("client not connected")
 	for _, c := range []struct {
 		name  string
@@ -56,7 +56,7 @@ func TestPatience(t *testing.T) {
 		{name: "refuses", err: fmt.Errorf("no: %w", sdk.ErrPermanent), lasts: time.Hour, fails: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				w.active()
 				b := &refusing{Memory: w.memory, err: c.err, until: time.Now().Add(c.lasts)}
 				s := w.store
@@ -72,8 +72,8 @@ func TestPatience(t *testing.T) {
 				if took := time.Since(began); took > c.took {
 					t.Errorf("took %v, want at most %v", took, c.took)
 				}
-				if said := strings.Count(w.log(), "trying again"); c.took > 0 && said != 1 {
-					t.Errorf("said %d times that it tries again, want once:\n%s", said, w.log())
+				if warnings := strings.Count(w.log(), "trying again"); c.took > 0 && warnings != 1 {
+					t.Errorf("said %d times that it tries again, want once:\n%s", warnings, w.log())
 				}
 			})
 		})
@@ -104,8 +104,8 @@ func (b *lagging) Publish(ctx context.Context, dataID, content, old string) erro
 }
 
 // An older document from a lagging read does not count as the publish of another author.
-func TestLaggingReadsAreNobodysPublish(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+func TestLaggingReadIsNoConflict(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		lost := w.start("order", sdk.Blue, "v1")
 		<-time.After(10 * time.Second)

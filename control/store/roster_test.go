@@ -16,16 +16,16 @@ import (
 
 // another returns a new controller over the same backend, without the memory of the first one.
 func (w *testCluster) another(opts ...Option) *Store {
-	return New(w.memory, append([]Option{WithAuthor("bob@desk"), WithTimeout(20 * time.Second), WithObserver(w.saw)}, opts...)...)
+	return New(w.memory, append([]Option{WithAuthor("bob@desk"), WithTimeout(20 * time.Second), WithObserver(w.record)}, opts...)...)
 }
 
 // A process that disappears between two commands is missing in the second one, until an operator
 // or a list of hosts declares it dead.
 func TestRosterOutlivesItsController(t *testing.T) {
 	tests := []struct {
-		name  string
-		mend  func(w *testCluster, boot string) *Store
-		missd bool
+		name    string
+		resolve func(w *testCluster, boot string) *Store
+		missd   bool
 	}{
 		{"nobody says anything", func(w *testCluster, _ string) *Store { return w.another() }, true},
 		{"said to be dead", func(w *testCluster, boot string) *Store {
@@ -53,10 +53,10 @@ func TestRosterOutlivesItsController(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				gateway := w.active()
 				w.lose(gateway)
-				s := tt.mend(w, gateway)
+				s := tt.resolve(w, gateway)
 				cert, err := s.Close(w.ctx, "checkout", sdk.Blue)
 				if tt.missd {
 					wait := mustFail[*WaitError](t, err, gateway, "unknown until somebody says")
@@ -77,7 +77,7 @@ func TestRosterOutlivesItsController(t *testing.T) {
 }
 
 func TestDeclareDeadIsRefused(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		s := w.another()
 		if err := s.DeclareDead(w.ctx, "checkout", "I think so", gateway); !errors.Is(err, ErrNotMissing) {
@@ -102,8 +102,8 @@ func TestDeclareDeadIsRefused(t *testing.T) {
 // After a certificate, every controller lets the processes of the colour disappear. A process
 // that says goodbye or is replaced on its host is not missing for a later controller if an
 // earlier one has recorded this.
-func TestRosterForgetsWhoLeftInOrder(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+func TestRosterForgetsCleanShutdowns(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
 			t.Fatal(err)
@@ -144,7 +144,7 @@ func TestRosterForgetsWhoLeftInOrder(t *testing.T) {
 // The roster of an earlier release has no effect on the current one. The same holds for the
 // roster of a release that was never published.
 func TestRosterIsOfOneRelease(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		if _, err := w.store.Finish(w.ctx, "checkout"); err != nil {
 			t.Fatal(err)
@@ -195,7 +195,7 @@ const maxRosterWrites = 9
 
 // A release writes the roster only a few times, however long it takes.
 func TestRosterWrites(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.shop()
 		backend := &counting{Memory: w.memory}
 		s := New(backend, WithAuthor("ann"))
@@ -232,7 +232,7 @@ func TestRosterWrites(t *testing.T) {
 
 // Controllers that write the roster at the same time do not lose a process.
 func TestRosterIsShared(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		a, b := w.another(), w.another()
 		var boots []string
@@ -261,7 +261,7 @@ func TestRosterIsShared(t *testing.T) {
 
 // The public form of a roster has the content and the validation of the stored document.
 func TestPublicRosterMatchesDocument(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		w.lose(gateway)
 		if err := w.store.DeclareDead(w.ctx, "checkout", "node is off", gateway); err != nil {

@@ -35,9 +35,9 @@ func (r *operation) awaitProcesses(ctx context.Context) error {
 	return r.awaitBeforePublish(ctx, "processes of both colours of each service, before anything is published", func(ro *roster.Roster) []Hold {
 		holds := r.registryBlockers(ro)
 		if !r.cfg.force { // with force, the wait after the publish reports these blockers and ignores them
-			holds = append(holds, holdsOf(ro.TooFew(r.doc.Channel, r.need))...)
+			holds = append(holds, publicBlockers(ro.TooFew(r.doc.Channel, r.need))...)
 		}
-		return sortHolds(holds)
+		return sortBlockers(holds)
 	})
 }
 

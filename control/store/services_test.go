@@ -23,11 +23,11 @@ func misspelled(w *testCluster) *Store {
 }
 
 // A channel with a service that has no process causes a warning, and cannot start a release.
-func TestServiceThatNobodyHas(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+func TestServiceWithoutProcesses(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		s := misspelled(w)
 		const meant = "no process reports as service Greeter; did you mean greeter?"
-		if !w.said(meant) {
+		if !w.hasEvent(meant) {
 			t.Errorf("create says nothing of it:\n%s", w.log())
 		}
 		findings, err := s.Lint(w.ctx)
@@ -53,7 +53,7 @@ func TestServiceThatNobodyHas(t *testing.T) {
 func TestFinishWithoutProcesses(t *testing.T) {
 	for name, moved := range map[string]bool{"as it began": false, "after traffic was moved": true} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				s := misspelled(w)
 				forced := s.With(WithForce(true))
 				if _, err := forced.Activate(w.ctx, "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
@@ -72,7 +72,7 @@ func TestFinishWithoutProcesses(t *testing.T) {
 				if ix, _ := s.Index(w.ctx); err != nil || w.doc().IsActive() || len(ix.Owners) != 0 {
 					t.Errorf("finish: %v; active %t, claimed %v", err, w.doc().IsActive(), ix.Owners)
 				}
-				if !w.said("no process was seen of Greeter") {
+				if !w.hasEvent("no process was seen of Greeter") {
 					t.Errorf("nothing is said of it:\n%s", w.log())
 				}
 			})

@@ -89,7 +89,7 @@ func (s *Store) StatusWith(ctx context.Context, channel string, reports []sdk.Re
 		}
 		st.Processes = append(st.Processes, process(doc, rep))
 	}
-	st.Holds = holdsOf(s.currentRoster(ctx, doc, reports).Unconverged(doc.followed(), s.need))
+	st.Holds = publicBlockers(s.currentRoster(ctx, doc, reports).Unconverged(doc.followed(), s.need))
 	st.Processes = sortProcesses(st.Processes)
 	for _, c := range sdk.Colors {
 		cert, err := s.checkCertificate(ctx, doc, c, reports)

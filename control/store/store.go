@@ -34,14 +34,14 @@ type shared struct {
 }
 
 type config struct {
-	author string
-	note   string
-	poll   time.Duration
-	settle time.Duration
-	quiet  time.Duration
+	author     string
+	note       string
+	poll       time.Duration
+	settleTime time.Duration
+	quiet      time.Duration
 	// quietFixed is true if the operator has set quiet. The quiet time then always applies.
 	quietFixed         bool
-	linger             time.Duration
+	consumeGrace       time.Duration
 	abort              time.Duration
 	timeout            time.Duration
 	retryFor           time.Duration
@@ -88,11 +88,11 @@ const (
 // The store waits for this time plus 1 s between the two zero rounds of a close, and after an
 // activation.
 func WithClientTimeout(d time.Duration) Option {
-	return optionFunc(func(c *config) { c.settle = d + time.Second })
+	return optionFunc(func(c *config) { c.settleTime = d + time.Second })
 }
 
 // WithSettle sets the whole wait that [WithClientTimeout] derives from the client timeout.
-func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.settle = d }) }
+func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.settleTime = d }) }
 
 // WithQuiet sets how long no work may start on a colour that is out before the colour is
 // certified. Add the poll interval of callers without the SDK. Without this option, the time is
@@ -103,7 +103,7 @@ func WithQuiet(d time.Duration) Option {
 
 // WithLinger sets how long a colour with share 0 continues to consume, so that messages that are
 // still on their way reach it. The default is 0.
-func WithLinger(d time.Duration) Option { return optionFunc(func(c *config) { c.linger = d }) }
+func WithLinger(d time.Duration) Option { return optionFunc(func(c *config) { c.consumeGrace = d }) }
 
 // WithAbortLimit sets how long an abort waits for the colour to finish its work. The default is
 // 30 s.
@@ -176,7 +176,7 @@ func WithDecidedOn(revision int64) Option {
 // New returns a store over a backend.
 func New(backend Backend, opts ...Option) *Store {
 	s := &Store{backend: backend, shared: &shared{rosters: map[string]*roster.Roster{}}, cfg: config{
-		author: DefaultAuthor(), poll: 500 * time.Millisecond, settle: DefaultClientTimeout + time.Second, quiet: DefaultQuiet,
+		author: DefaultAuthor(), poll: 500 * time.Millisecond, settleTime: DefaultClientTimeout + time.Second, quiet: DefaultQuiet,
 		abort: DefaultAbortLimit, timeout: DefaultTimeout, retryFor: 30 * time.Second,
 	}}
 	return s.With(opts...)

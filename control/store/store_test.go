@@ -173,7 +173,7 @@ func TestDeleteAndCreate(t *testing.T) {
 
 // An idle channel can get other services, and keeps its gray rules.
 func TestConfigure(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.shop()
 		if _, err := w.store.SetGray(w.ctx, "checkout", Gray{Salt: "a"}); err != nil {
 			t.Fatal(err)

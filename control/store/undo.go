@@ -57,7 +57,7 @@ func undoStages(cur, to *sdk.Channel) error {
 		was, is, share := cur.Stage.Of(c), to.Stage.Of(c), to.Share.Of(c)
 		switch {
 		case is == sdk.Out && was != sdk.Out:
-			return refuse(S2, cur, "%s was out at revision %d: close it, for what is under way on it has to end first", c, to.Revision)
+			return refuse(S2, cur, "%s was out at revision %d: close it, so that its in-flight requests end first", c, to.Revision)
 		case was == sdk.Out && is != sdk.Out:
 			return refuse(S2, cur, "%s was in at revision %d: open it, for callers have to see it first", c, to.Revision)
 		case is == sdk.Registered && was > sdk.Registered:

@@ -83,15 +83,15 @@ func TestUndoRefuses(t *testing.T) {
 	gone.Services = nil
 	other := full.Clone()
 	other.Release.ID = "another"
-	stranger := full.Clone()
-	stranger.Name = "billing"
+	outsider := full.Clone()
+	outsider.Name = "billing"
 	tests := []struct {
 		name    string
 		cur, to *sdk.Channel
 		rule    Rule
 		text    string
 	}{
-		{"another channel", full, stranger, Order, "is of channel billing"},
+		{"another channel", full, outsider, Order, "is of channel billing"},
 		{"deleted", idle, gone, Order, "was deleted"},
 		{"to idle", full, idle, Order, "finish this one"},
 		{"to active", idle, full, Order, "activate one"},
@@ -114,7 +114,7 @@ func TestUndoRefuses(t *testing.T) {
 }
 
 func TestStoreUndo(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		before, err := w.store.Document(w.ctx, "checkout")
 		if err != nil {

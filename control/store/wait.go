@@ -16,7 +16,7 @@ import (
 // unconverged returns the blockers of the condition that all expected processes follow the
 // document.
 func (r *operation) unconverged(ro *roster.Roster) []Hold {
-	return holdsOf(ro.Unconverged(r.doc.followed(), r.need))
+	return publicBlockers(ro.Unconverged(r.doc.followed(), r.need))
 }
 
 // await waits until cond returns no blockers. It ends early if the limit is exceeded (unless
@@ -43,7 +43,7 @@ func (r *operation) await(ctx context.Context, what string, limit time.Duration,
 		if end.Cause != nil || !r.cfg.force {
 			return r.waitError(what, end)
 		}
-		r.forcedWaits = append(r.forcedWaits, fmt.Sprintf("%s at revision %d: %s", what, r.doc.Revision, summarizeHolds(end.Blockers)))
+		r.forcedWaits = append(r.forcedWaits, fmt.Sprintf("%s at revision %d: %s", what, r.doc.Revision, summarizeBlockers(end.Blockers)))
 	}
 	r.emit(Passed{Channel: r.doc.Name, Revision: r.doc.Revision, What: what, Took: end.After, Processes: processes, Forced: end.Blockers})
 	return nil
@@ -151,7 +151,7 @@ func (r *operation) zeroRounds(ctx context.Context, color sdk.Color, limit time.
 		}
 		var before map[string]certificate.Counts
 		r.roster.With(func(ro *roster.Roster) { before = certificate.Count(ro.Roster, name, color, anyProcess) })
-		if err := r.waitFor(ctx, "between the zero rounds", r.cfg.settle); err != nil {
+		if err := r.waitFor(ctx, "between the zero rounds", r.cfg.settleTime); err != nil {
 			return err
 		}
 		if err := r.probe(ctx, "second zero round of "+color.String()); err != nil {
@@ -159,7 +159,7 @@ func (r *operation) zeroRounds(ctx context.Context, color sdk.Color, limit time.
 		}
 		var moved []Hold
 		r.roster.With(func(ro *roster.Roster) {
-			moved = append(holdsOf(ro.InFlight(name, color)), holdsOf(certificate.StartedSince(ro.Roster, name, color, before, anyProcess))...)
+			moved = append(publicBlockers(ro.InFlight(name, color)), publicBlockers(certificate.StartedSince(ro.Roster, name, color, before, anyProcess))...)
 		})
 		if len(moved) == 0 {
 			r.zeroAt, r.countsAtZero = time.Now(), before
@@ -193,7 +193,7 @@ func (r *operation) awaitNoneInFlight(ctx context.Context, color sdk.Color, limi
 			sub.Store = &cfg
 		}
 		err := sub.await(ctx, color.String()+" silent", slice, func(ro *roster.Roster) []Hold {
-			return append(holdsOf(ro.Unconverged(r.doc.followed(), r.need)), holdsOf(ro.InFlight(r.doc.Name, color))...)
+			return append(publicBlockers(ro.Unconverged(r.doc.followed(), r.need)), publicBlockers(ro.InFlight(r.doc.Name, color))...)
 		})
 		r.forcedWaits = sub.forcedWaits
 		w, isWait := errors.AsType[*WaitError](err)

@@ -119,7 +119,7 @@ func (s *Store) Lifted(ctx context.Context, channel string) (at time.Time, err e
 }
 
 // ErrNotAPerson means that only a person who gives a reason may make this decision.
-var ErrNotAPerson = errors.New("a person has to decide this, and say why")
+var ErrNotAPerson = errors.New("an operator must decide this and say why")
 
 // Lift allows the colour at zero to have a share again, and waits until all processes follow. It
 // needs an author and a note (see [WithNote]), and fails for the store of a release runner.

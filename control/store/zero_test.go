@@ -13,7 +13,7 @@ import (
 
 // A colour at zero gets no share from any operation until an operator lifts it.
 func TestZeroIsKept(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		must(t)(w.store.Share(w.ctx, "checkout", share(40, 60)))
 		doc, err := w.store.Zero(w.ctx, "checkout", sdk.Blue, "errors")
@@ -47,7 +47,7 @@ func TestZeroIsKept(t *testing.T) {
 // Zero succeeds while another operator publishes steps of a ramp, and several calls publish it
 // once.
 func TestZeroAgainstARamp(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		var all sync.WaitGroup
 		all.Go(func() {
@@ -85,7 +85,7 @@ func must(t *testing.T) func(Doc, error) {
 
 // Renewed reports whether the old code is gone, also in a release with an abort.
 func TestRenewed(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		closes := func(c sdk.Color) func() error {
 			return func() error { _, err := w.store.Close(w.ctx, "checkout", c); return err }

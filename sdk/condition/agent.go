@@ -14,7 +14,7 @@ var Classes = []string{"mobile", "tablet", "desktop", "bot", "program"}
 // to find the class.
 type agents [5]bool
 
-func (a agents) ask(v string) Answer {
+func (a agents) evaluate(v string) Answer {
 	if v == "" {
 		return Unknown
 	}

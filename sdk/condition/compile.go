@@ -169,7 +169,7 @@ func (c *Compiler) compile(q *Condition) (Test, error) {
 func (t *Test) Ask(r *Request, v *Values) Answer {
 	switch t.kind {
 	case isAll, isAny:
-		return t.askKids(r, v)
+		return t.evaluateChildren(r, v)
 	case isNot:
 		switch t.kids[0].Ask(r, v) {
 		case Yes:
@@ -190,7 +190,7 @@ func (t *Test) Ask(r *Request, v *Values) Answer {
 	if !ok || t.expired(r) {
 		return Unknown
 	}
-	return t.leaf.ask(value)
+	return t.leaf.evaluate(value)
 }
 
 // expired reports whether the test uses an expired list, which counts as missing. If the time is
@@ -199,16 +199,16 @@ func (t *Test) expired(r *Request) bool {
 	return !t.until.IsZero() && (r.Now == nil || !r.Now().Before(t.until))
 }
 
-// askKids stops at the first decisive answer: no for all, yes for any.
-func (t *Test) askKids(r *Request, v *Values) Answer {
-	settles, result := No, Yes
+// evaluateChildren stops at the first decisive answer: no for all, yes for any.
+func (t *Test) evaluateChildren(r *Request, v *Values) Answer {
+	decides, result := No, Yes
 	if t.kind == isAny {
-		settles, result = Yes, No
+		decides, result = Yes, No
 	}
 	for i := range t.kids {
 		switch t.kids[i].Ask(r, v) {
-		case settles:
-			return settles
+		case decides:
+			return decides
 		case Unknown:
 			result = Unknown
 		}

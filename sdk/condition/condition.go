@@ -110,8 +110,8 @@ func (c Condition) String() string {
 	return strings.TrimSpace(c.Attribute + " " + set[0].value)
 }
 
-// below calls each for the direct parts of c, with the names of their fields.
-func (c *Condition) below(each func(field string, kid *Condition)) {
+// eachChild calls each for the direct parts of c, with the names of their fields.
+func (c *Condition) eachChild(each func(field string, kid *Condition)) {
 	for i := range c.All {
 		each(fmt.Sprintf("all[%d]", i), &c.All[i])
 	}
@@ -126,7 +126,7 @@ func (c *Condition) below(each func(field string, kid *Condition)) {
 // Walk calls f for c and for all conditions inside it.
 func (c *Condition) Walk(f func(*Condition)) {
 	f(c)
-	c.below(func(_ string, kid *Condition) { kid.Walk(f) })
+	c.eachChild(func(_ string, kid *Condition) { kid.Walk(f) })
 }
 
 // Clone returns a deep copy.
@@ -194,7 +194,7 @@ func (c *Condition) validate(at string, depth int, report Report) {
 	if _, err := (&Compiler{}).leaf(c); err != nil {
 		report(join(at, set[0].name), err)
 	}
-	c.below(func(field string, kid *Condition) { kid.validate(join(at, field), depth+1, report) })
+	c.eachChild(func(field string, kid *Condition) { kid.validate(join(at, field), depth+1, report) })
 }
 
 func join(at, field string) string {

@@ -95,7 +95,7 @@ func count(c *Condition, values []string) (yes int, ok bool) {
 		return 0, false
 	}
 	for _, v := range values {
-		if l.ask(v) == Yes {
+		if l.evaluate(v) == Yes {
 			yes++
 		}
 	}

@@ -36,7 +36,7 @@ func answer(yes bool) Answer {
 }
 
 // leaf checks one value.
-type leaf interface{ ask(value string) Answer }
+type leaf interface{ evaluate(value string) Answer }
 
 // leaf compiles a condition on a value. It returns nil for other conditions. It returns an error
 // if the condition is invalid or can never match.
@@ -47,7 +47,7 @@ func (c *Compiler) leaf(q *Condition) (leaf, error) {
 	case q.List != "":
 		return inList{c.list(q.List)}, checkName(q.List)
 	case q.Prefix != "":
-		return begins(q.Prefix), nil
+		return hasPrefix(q.Prefix), nil
 	case q.Glob != "":
 		_, err := path.Match(q.Glob, "")
 		return like(q.Glob), err
@@ -104,7 +104,7 @@ func basisPoints(percent float64) (uint32, error) {
 
 type hashed struct{ salt, below uint32 }
 
-func (h hashed) ask(v string) Answer {
+func (h hashed) evaluate(v string) Answer {
 	if v == "" {
 		return Unknown
 	}
@@ -113,7 +113,7 @@ func (h hashed) ask(v string) Answer {
 
 type thousandths int
 
-func (n thousandths) ask(v string) Answer {
+func (n thousandths) evaluate(v string) Answer {
 	if v == "" {
 		return Unknown
 	}
@@ -134,11 +134,11 @@ const fewValues = 8
 
 type oneOf []string
 
-func (o oneOf) ask(v string) Answer { return answer(slices.Contains(o, v)) }
+func (o oneOf) evaluate(v string) Answer { return answer(slices.Contains(o, v)) }
 
 type inSet map[string]struct{}
 
-func (s inSet) ask(v string) Answer {
+func (s inSet) evaluate(v string) Answer {
 	_, ok := s[v]
 	return answer(ok)
 }
@@ -156,27 +156,27 @@ func newOneOf(values []string) leaf {
 
 type inList struct{ list *List }
 
-func (l inList) ask(v string) Answer {
+func (l inList) evaluate(v string) Answer {
 	if l.list == nil {
 		return Unknown
 	}
 	return answer(l.list.Has(v))
 }
 
-type begins string
+type hasPrefix string
 
-func (p begins) ask(v string) Answer { return answer(strings.HasPrefix(v, string(p))) }
+func (p hasPrefix) evaluate(v string) Answer { return answer(strings.HasPrefix(v, string(p))) }
 
 type like string
 
-func (p like) ask(v string) Answer {
+func (p like) evaluate(v string) Answer {
 	ok, _ := path.Match(string(p), v)
 	return answer(ok)
 }
 
 type pattern struct{ *regexp.Regexp }
 
-func (p pattern) ask(v string) Answer { return answer(p.MatchString(v)) }
+func (p pattern) evaluate(v string) Answer { return answer(p.MatchString(v)) }
 
 func newPattern(text string) (leaf, error) {
 	re, err := regexp.Compile(text)
@@ -189,7 +189,7 @@ func newPattern(text string) (leaf, error) {
 // number matches from ≤ value < below.
 type number struct{ from, below float64 }
 
-func (n number) ask(v string) Answer {
+func (n number) evaluate(v string) Answer {
 	if !isNumber(v) { // ParseFloat would allocate an error
 		return Unknown
 	}
@@ -241,7 +241,7 @@ func newNumber(b *Between) (leaf, error) {
 // limit.
 type version struct{ from, below string }
 
-func (n version) ask(v string) Answer {
+func (n version) evaluate(v string) Answer {
 	if v != "" && v[0] != 'v' {
 		v, _, _ = strings.Cut(v, "+") // build metadata does not affect the order
 		v = "v" + v                   // stays on the stack up to 32 bytes
@@ -273,7 +273,7 @@ func newVersion(b *Between) (leaf, error) {
 
 type networks []netip.Prefix
 
-func (n networks) ask(v string) Answer {
+func (n networks) evaluate(v string) Answer {
 	addr, err := netip.ParseAddr(v)
 	if err != nil {
 		return Unknown

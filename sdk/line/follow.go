@@ -29,18 +29,18 @@ type Follower struct {
 	loop   *follow.Follower
 	now    atomic.Pointer[Chooser] // nil: no line was read yet; guarded by mu for writes
 
-	mu      sync.Mutex
-	open    map[string]int64 // units in progress by set
-	done    bool
-	book    notebook
-	asked   bool          // the source has answered at least once
-	problem error         // reason why the newest document is not followed
-	failed  error         // error of the last read
-	changed chan struct{} // closed when one of the fields above changes
+	mu       sync.Mutex
+	open     map[string]int64 // units in progress by set
+	done     bool
+	book     notebook
+	answered bool          // the source has answered at least once
+	problem  error         // reason why the newest document is not followed
+	failed   error         // error of the last read
+	changed  chan struct{} // closed when one of the fields above changes
 
 	idle chan struct{} // signals that a closed set may have no more units
 
-	held held // owned by loop
+	docs documentSet // owned by loop
 }
 
 // Option configures [Follow].
@@ -65,7 +65,7 @@ func Follow(client *sdk.Client, name string, opts ...Option) *Follower {
 	notes, _ := client.Source().(Notes)
 	f := &Follower{
 		client: client, name: name, open: map[string]int64{}, changed: make(chan struct{}), idle: make(chan struct{}, 1), book: newNotebook(client, notes),
-		held: held{name: name, lists: map[string]*condition.List{}, problems: map[string]error{}, lag: follow.Lag{}},
+		docs: documentSet{name: name, lists: map[string]*condition.List{}, problems: map[string]error{}, lag: follow.Lag{}},
 	}
 	for _, o := range opts {
 		o.apply(f)
@@ -76,18 +76,18 @@ func Follow(client *sdk.Client, name string, opts ...Option) *Follower {
 	})
 	stop := follow.Go(func(ctx context.Context) {
 		var notes sync.WaitGroup
-		notes.Go(func() { f.keepNotes(ctx) })
+		notes.Go(func() { f.syncNotes(ctx) })
 		f.loop.Run(ctx)
 		notes.Wait()
 	})
-	client.AddPart("line "+name, follower{f})
-	client.OnShutdown(sdk.StopJobs, "line "+name, func(context.Context) error { f.leave(); return nil })
+	client.AddPart("line "+name, followerPart{f})
+	client.OnShutdown(sdk.StopJobs, "line "+name, func(context.Context) error { f.rejectNewUnits(); return nil })
 	client.OnShutdown(sdk.StopClients, "line "+name, func(ctx context.Context) error {
 		if err := stop(ctx); err != nil {
 			return err
 		}
 		if f.Line() != nil {
-			f.tidy(ctx, true)
+			f.flushNotes(ctx, true)
 		}
 		return nil
 	})
@@ -108,9 +108,9 @@ func (f *Follower) Line() *Line {
 func (f *Follower) Loaded(ctx context.Context) error {
 	for f.now.Load() == nil {
 		f.mu.Lock()
-		asked, changed, err := f.asked, f.changed, errors.Join(f.problem, f.failed)
+		answered, changed, err := f.answered, f.changed, errors.Join(f.problem, f.failed)
 		f.mu.Unlock()
-		if asked && f.now.Load() == nil {
+		if answered && f.now.Load() == nil {
 			return f.errorf("%w", err)
 		}
 		select {
@@ -122,22 +122,22 @@ func (f *Follower) Loaded(ctx context.Context) error {
 	return nil
 }
 
-// leave makes the follower reject new units.
-func (f *Follower) leave() {
+// rejectNewUnits makes the follower reject new units.
+func (f *Follower) rejectNewUnits() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.done = true
 	f.client.Recheck()
 }
 
-// follower is the Follower in its role as a part of the client.
-type follower struct{ f *Follower }
+// followerPart is the Follower in its role as a part of the client.
+type followerPart struct{ f *Follower }
 
 // Behind implements [sdk.Part]. A line never delays the convergence of a channel.
-func (follower) Behind(*sdk.Channel) []string { return nil }
+func (followerPart) Behind(*sdk.Channel) []string { return nil }
 
 // Section implements [sdk.SectionPart].
-func (p follower) Section() any {
+func (p followerPart) Section() any {
 	f := p.f
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -161,12 +161,12 @@ func (p follower) Section() any {
 func (f *Follower) applyPushes(pushed map[string][]string) (poll bool) {
 	for dataID, texts := range pushed {
 		for _, text := range texts {
-			if f.held.take(dataID, text, false); f.held.complete() {
+			if f.docs.apply(dataID, text, false); f.docs.isComplete() {
 				f.install(nil)
 			}
 		}
 	}
-	return !f.held.complete()
+	return !f.docs.isComplete()
 }
 
 // read reads the line's document on a poll, and then the lists that it names.
@@ -174,15 +174,15 @@ func (f *Follower) read(ctx context.Context, poll bool) error {
 	if !poll {
 		return nil
 	}
-	for i := 0; i < len(f.held.wanted()); i++ { // the first document changes the list
-		dataID := f.held.wanted()[i]
+	for i := 0; i < len(f.docs.wanted()); i++ { // the first document changes the list
+		dataID := f.docs.wanted()[i]
 		f.loop.Watch(dataID)
 		text, err := f.loop.Load(ctx, dataID)
 		if err != nil {
 			f.install(err) // the client logs an unreachable source
 			return err
 		}
-		f.held.take(dataID, text, true)
+		f.docs.apply(dataID, text, true)
 	}
 	f.install(nil)
 	return nil
@@ -190,22 +190,22 @@ func (f *Follower) read(ctx context.Context, poll bool) error {
 
 // install makes the documents that were read effective for new units, and records errors.
 func (f *Follower) install(failed error) {
-	problem := f.held.problem()
+	problem := f.docs.problem()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	before := f.now.Load()
-	if f.held.line != nil && f.held.dirty && f.held.complete() {
-		f.held.dirty = false
-		f.now.Store(f.held.chooser())
+	if f.docs.line != nil && f.docs.dirty && f.docs.isComplete() {
+		f.docs.dirty = false
+		f.now.Store(f.docs.chooser())
 		poke(f.idle) // the new revision may have closed sets
-		if l := f.held.line; before == nil || before.line != l {
+		if l := f.docs.line; before == nil || before.line != l {
 			f.client.Logger().Info("bluegreen: line", "line", l.Name, "revision", l.Revision, "current", l.Current, "previous", l.Previous, "percent", l.Percent)
 		}
 	}
 	if problem != nil && (f.problem == nil || f.problem.Error() != problem.Error()) {
 		f.client.Logger().Warn("bluegreen: a line is not followed", "line", f.name, "error", problem)
 	}
-	f.problem, f.failed, f.asked = problem, failed, f.asked || failed == nil
+	f.problem, f.failed, f.answered = problem, failed, f.answered || failed == nil
 	close(f.changed)
 	f.changed = make(chan struct{})
 	f.client.Recheck()

@@ -37,8 +37,8 @@ func (r *reports) Report(_ context.Context, report sdk.Report) error {
 
 func (r *reports) Close(context.Context) error { return nil }
 
-// said returns a short form of the line's entry in the last report.
-func (r *reports) said() string {
+// summary returns a short form of the line's entry in the last report.
+func (r *reports) summary() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.last.Lines) == 0 {
@@ -52,21 +52,21 @@ func (r *reports) said() string {
 	return text
 }
 
-// desk is a process that follows a line, together with the publisher of the line.
-type desk struct {
+// testProcess is a process that follows a line, together with the publisher of the line.
+type testProcess struct {
 	t      *testing.T
 	source *store.Memory
-	told   *reports
+	sent   *reports
 	client *sdk.Client
 	*Follower
 }
 
-func atDesk(t *testing.T, f func(t *testing.T, d *desk)) {
+func atDesk(t *testing.T, f func(t *testing.T, d *testProcess)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		d := &desk{t: t, source: store.NewMemory(), told: &reports{}}
+		d := &testProcess{t: t, source: store.NewMemory(), sent: &reports{}}
 		var err error
-		d.client, err = sdk.NewClient(sdk.Identity{Service: "submit", Boot: "b1"}, d.source, sdk.WithReporter(d.told),
+		d.client, err = sdk.NewClient(sdk.Identity{Service: "submit", Boot: "b1"}, d.source, sdk.WithReporter(d.sent),
 			sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
 		if err != nil {
 			t.Fatal(err)
@@ -79,16 +79,18 @@ func atDesk(t *testing.T, f func(t *testing.T, d *desk)) {
 	})
 }
 
-// says returns the current entry for the next report.
-func (d *desk) says() sdk.LineReport { return follower{d.Follower}.Section().(sdk.LineReport) }
+// section returns the current entry for the next report.
+func (d *testProcess) section() sdk.LineReport {
+	return followerPart{d.Follower}.Section().(sdk.LineReport)
+}
 
-func (d *desk) publish(l *Line) {
+func (d *testProcess) publish(l *Line) {
 	d.t.Helper()
 	d.source.Put(DataID(l.Name), document(d.t, l))
 	synctest.Wait()
 }
 
-func (d *desk) begin(tenant string) *Unit {
+func (d *testProcess) begin(tenant string) *Unit {
 	d.t.Helper()
 	u, err := d.Begin(d.t.Context(), of("tenant", tenant))
 	if err != nil {
@@ -98,10 +100,10 @@ func (d *desk) begin(tenant string) *Unit {
 }
 
 // rest waits until pending reports have been sent.
-func (d *desk) rest() { time.Sleep(time.Minute); synctest.Wait() }
+func (d *testProcess) rest() { time.Sleep(time.Minute); synctest.Wait() }
 
 func TestUnitKeepsItsSet(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testProcess) {
 		d.publish(engine(1, 0))
 		old := d.begin("ann")
 		d.publish(engine(2, 100))
@@ -109,29 +111,29 @@ func TestUnitKeepsItsSet(t *testing.T) {
 			t.Errorf("the old unit has %s, %s", old.Set, old.Value("home"))
 		}
 		d.rest()
-		if got := d.told.said(); got != "revision 2, 3.4: 1, 3.5: 1" {
+		if got := d.sent.summary(); got != "revision 2, 3.4: 1, 3.5: 1" {
 			t.Errorf("reported: %s", got)
 		}
-		before := d.told.n
+		before := d.sent.n
 		old.End()
 		old.End()
 		d.rest()
-		if got := d.told.said(); got != "revision 2, 3.5: 1" || d.told.n != before+1 {
-			t.Errorf("reported: %s in %d reports, want one that says that the old set has none", got, d.told.n-before)
+		if got := d.sent.summary(); got != "revision 2, 3.5: 1" || d.sent.n != before+1 {
+			t.Errorf("reported: %s in %d reports, want one that says that the old set has none", got, d.sent.n-before)
 		}
 		for range 3 { // control does not wait for units of an open set
 			d.begin("bob").End()
 			d.rest()
 		}
-		if d.told.n != before+1 {
-			t.Errorf("%d reports of units that come and go", d.told.n-before-1)
+		if d.sent.n != before+1 {
+			t.Errorf("%d reports of units that come and go", d.sent.n-before-1)
 		}
 	})
 }
 
 // The newest valid document stays in force when the document is damaged or the server fails.
 func TestFollowsTheLastGoodDocument(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testProcess) {
 		if _, err := d.Begin(t.Context(), nil); !errors.Is(err, ErrNoLine) {
 			t.Errorf("without a document: %v", err)
 		}
@@ -155,7 +157,7 @@ func TestFollowsTheLastGoodDocument(t *testing.T) {
 			if u := d.begin("ann"); u.Set != "3.5" || u.Revision != 5 {
 				t.Errorf("%s: a unit takes %+v, want 3.5 at revision 5", tt.name, u.Choice)
 			}
-			if got := d.told.last.Lines[0].Problem; !strings.Contains(got, tt.want) {
+			if got := d.sent.last.Lines[0].Problem; !strings.Contains(got, tt.want) {
 				t.Errorf("%s: reported as %q, want %q", tt.name, got, tt.want)
 			}
 		}
@@ -167,15 +169,15 @@ func TestFollowsTheLastGoodDocument(t *testing.T) {
 		d.source.Put(DataID("spark"), document(t, engine(5, 100))) // a push that arrives late
 		synctest.Wait()
 		d.source.Put(DataID("spark"), document(t, engine(6, 0)))
-		if u := d.begin("ann"); u.Set != "3.4" || d.says().Problem != "" {
-			t.Errorf("after a late push a unit takes %+v, %+v", u.Choice, d.says())
+		if u := d.begin("ann"); u.Set != "3.4" || d.section().Problem != "" {
+			t.Errorf("after a late push a unit takes %+v, %+v", u.Choice, d.section())
 		}
 	})
 }
 
 // A rule takes effect only when its list is available.
 func TestWaitsForLists(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testProcess) {
 		d.publish(engine(1, 0))
 		list := func(revision int64, ids string) {
 			l, err := condition.NewList(condition.Header{Name: "friends", Revision: revision}, ids)
@@ -212,20 +214,20 @@ func TestWaitsForLists(t *testing.T) {
 			list(tt.revision, tt.ids)
 			time.Sleep(2*follow.MaxLag + 2*follow.PollInterval)
 			synctest.Wait()
-			if u, got := d.begin("bob"), d.told.last.Lines[0].Problem; u.Reason != "entry:friends" || !strings.Contains(got, tt.want) || (tt.want == "") != (got == "") {
+			if u, got := d.begin("bob"), d.sent.last.Lines[0].Problem; u.Reason != "entry:friends" || !strings.Contains(got, tt.want) || (tt.want == "") != (got == "") {
 				t.Errorf("list at revision %d with %q: %+v, reported as %q, want %q", tt.revision, tt.ids, u.Choice, got, tt.want)
 			}
 		}
 		list(1, "ann") // a push that arrives late
 		synctest.Wait()
-		if got := d.says().Problem; got != "" {
+		if got := d.section().Problem; got != "" {
 			t.Errorf("after a late push: %s", got)
 		}
 	})
 }
 
-// noted returns a short form of the recorded units of all processes.
-func (d *desk) noted() string {
+// isRecorded returns a short form of the recorded units of all processes.
+func (d *testProcess) isRecorded() string {
 	d.t.Helper()
 	holders, err := Holders(d.t.Context(), d.source, "spark")
 	if err != nil {
@@ -242,33 +244,33 @@ func (d *desk) noted() string {
 // Units are recorded before they begin. The record is removed when the set is closed and empty.
 // So the units of a lost process are known.
 func TestNotes(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testProcess) {
 		d.publish(engine(1, 0))
-		if got := d.noted(); got != "" {
+		if got := d.isRecorded(); got != "" {
 			t.Errorf("before the first unit: %s", got)
 		}
 		first := d.begin("ann")
 		second := d.begin("bob")
-		if got := d.noted(); got != "b1 map[3.4:0]" {
+		if got := d.isRecorded(); got != "b1 map[3.4:0]" {
 			t.Errorf("at the first unit: %s", got)
 		}
 		first.End()
 		d.publish(engine(2, 100))
 		d.begin("ann")
 		d.rest()
-		if got := d.noted(); got != "b1 map[3.4:1 3.5:0]" {
+		if got := d.isRecorded(); got != "b1 map[3.4:1 3.5:0]" {
 			t.Errorf("with one unit on each: %s", got)
 		}
 		second.End()
 		d.rest()
-		if got := d.noted(); got != "b1 map[3.5:1]" {
+		if got := d.isRecorded(); got != "b1 map[3.5:1]" {
 			t.Errorf("after the last unit on the old set: %s", got)
 		}
 		d.begin("bob")
 		if err := d.client.Shutdown(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if got := d.noted(); got != "b1 map[3.5:2]" {
+		if got := d.isRecorded(); got != "b1 map[3.5:2]" {
 			t.Errorf("of a unit that outlives the process: %s", got)
 		}
 		if _, err := d.Begin(t.Context(), nil); !errors.Is(err, ErrLeaving) {
@@ -278,8 +280,8 @@ func TestNotes(t *testing.T) {
 }
 
 // A unit begins even if its set cannot be recorded. The write is repeated later.
-func TestNotesAreOwed(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+func TestFailedNotesAreRetried(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *testProcess) {
 		d.publish(engine(1, 0))
 		d.source.SetError(errors.New("away"))
 		began := time.Now()
@@ -290,13 +292,13 @@ func TestNotesAreOwed(t *testing.T) {
 			t.Errorf("three units began within %v", took)
 		}
 		d.rest()
-		if got := d.told.last.Lines[0].Problem; got != "away" {
+		if got := d.sent.last.Lines[0].Problem; got != "away" {
 			t.Errorf("reported: %q", got)
 		}
 		d.source.SetError(nil)
 		d.rest()
-		if got := d.noted(); got != "b1 map[3.4:3]" || d.told.last.Lines[0].Problem != "" {
-			t.Errorf("later: %s, %q", got, d.told.last.Lines[0].Problem)
+		if got := d.isRecorded(); got != "b1 map[3.4:3]" || d.sent.last.Lines[0].Problem != "" {
+			t.Errorf("later: %s, %q", got, d.sent.last.Lines[0].Problem)
 		}
 	})
 }
@@ -315,7 +317,7 @@ func (s slowNotes) Publish(ctx context.Context, dataID, content, old string) err
 
 // Units that are resumed during another write are recorded too.
 func TestResumeWhileNotesAreWritten(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testProcess) {
 		slow := slowNotes{d.source, make(chan struct{})}
 		d.mu.Lock()
 		d.book.notes = slow
@@ -330,7 +332,7 @@ func TestResumeWhileNotesAreWritten(t *testing.T) {
 		close(slow.answer)
 		<-began
 		d.rest()
-		if got := d.noted(); got != "b1 map[3.4:1 3.5:1]" {
+		if got := d.isRecorded(); got != "b1 map[3.4:1 3.5:1]" {
 			t.Errorf("noted: %s", got)
 		}
 	})
@@ -338,7 +340,7 @@ func TestResumeWhileNotesAreWritten(t *testing.T) {
 
 // Units outlive their process. After Resume, they belong to the new process.
 func TestResume(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testProcess) {
 		d.publish(engine(1, 0))
 		d.publish(engine(2, 100))
 		for _, o := range []Holder{{Boot: "b0", Units: map[string]int64{"3.4": 2, "3.5": 1}}, {Boot: "b9", Units: map[string]int64{"3.4": 1}}} {
@@ -350,18 +352,18 @@ func TestResume(t *testing.T) {
 		if err != nil || len(units) != 3 || units[0].Value("home") != "/opt/spark-3.4" || units[0].Pin() != "3.4@b1" {
 			t.Fatalf("got %v, %v", units, err)
 		}
-		if got := d.noted(); got != "b1 map[3.4:2 3.5:1], b9 map[3.4:1]" {
+		if got := d.isRecorded(); got != "b1 map[3.4:2 3.5:1], b9 map[3.4:1]" {
 			t.Errorf("noted: %s", got)
 		}
 		d.rest()
-		if got := d.told.said(); got != "revision 2, 3.4: 2, 3.5: 1" {
+		if got := d.sent.summary(); got != "revision 2, 3.4: 2, 3.5: 1" {
 			t.Errorf("reported: %s", got)
 		}
 		if _, err := d.Resume(t.Context(), "3.4@b2", "3.3@b2", "3.4"); !errors.Is(err, ErrNoSet) || !strings.Contains(err.Error(), `"3.4" is no pin`) {
 			t.Errorf("a set that is gone: %v", err)
 		}
-		if len(d.says().Open) != 2 || d.says().Open[0].Count != 2 {
-			t.Errorf("%+v, want the units of before", d.says().Open)
+		if len(d.section().Open) != 2 || d.section().Open[0].Count != 2 {
+			t.Errorf("%+v, want the units of before", d.section().Open)
 		}
 	})
 }
@@ -369,16 +371,16 @@ func TestResume(t *testing.T) {
 // A report about a revision must be correct for all units that begin after it. If the line
 // changes while a unit begins, the unit chooses its set again.
 func TestSwapWhileAUnitBegins(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testProcess) {
 		d.publish(engine(1, 0))
-		asked := 0
+		answered := 0
 		u, err := d.Begin(t.Context(), func(string) (string, bool) {
-			if asked++; asked == 1 {
+			if answered++; answered == 1 {
 				d.publish(engine(2, 100))
 			}
 			return "ann", true
 		})
-		if err != nil || u.Set != "3.5" || u.Revision != 2 || len(d.says().Open) != 1 {
+		if err != nil || u.Set != "3.5" || u.Revision != 2 || len(d.section().Open) != 1 {
 			t.Errorf("got %+v (%v), want the set of revision 2", u.Choice, err)
 		}
 	})
@@ -386,7 +388,7 @@ func TestSwapWhileAUnitBegins(t *testing.T) {
 
 // Concurrent readers always see one consistent line.
 func TestSwapsConcurrentSafe(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testProcess) {
 		swaps := soak.Pick[int64](40, 200)
 		d.publish(engine(1, 0))
 		var began atomic.Int64
@@ -414,8 +416,8 @@ func TestSwapsConcurrentSafe(t *testing.T) {
 			}
 		}
 		wg.Wait()
-		if len(d.says().Open) != 0 || began.Load() < swaps {
-			t.Errorf("%d units, %v of them under way", began.Load(), d.says().Open)
+		if len(d.section().Open) != 0 || began.Load() < swaps {
+			t.Errorf("%d units, %v of them under way", began.Load(), d.section().Open)
 		}
 	})
 }

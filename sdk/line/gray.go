@@ -67,15 +67,15 @@ func (g *Gray) channel(name, release string, percent float64) *sdk.Channel {
 }
 
 // Validate returns all errors in the rules.
-func (g *Gray) Validate() error { return errors.Join(g.within("")...) }
+func (g *Gray) Validate() error { return errors.Join(g.validateAsField("")...) }
 
-// within validates Gray as a field of another document.
-func (g *Gray) within(prefix string) (p problems) {
+// validateAsField validates Gray as a field of another document.
+func (g *Gray) validateAsField(prefix string) (p problems) {
 	for i, r := range g.Entry {
 		p.check(colors[r.Take] != sdk.Neutral, fmt.Sprintf("%sentry[%d].take", prefix, i), "%q (want current or previous)", r.Take)
 	}
 	if len(p) == 0 {
-		p = under(prefix, g.Channel().Validate())
+		p = prefixFields(prefix, g.Channel().Validate())
 	}
 	return p
 }
@@ -84,8 +84,8 @@ func (g *Gray) within(prefix string) (p problems) {
 // functions that need an [sdk.Channel].
 func (g *Gray) Channel() *sdk.Channel { return g.channel("line", "", 50) }
 
-// under adds a prefix to the field names in joined errors.
-func under(prefix string, err error) (p problems) {
+// prefixFields adds a prefix to the field names in joined errors.
+func prefixFields(prefix string, err error) (p problems) {
 	if err == nil {
 		return nil
 	}

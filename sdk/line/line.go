@@ -153,7 +153,7 @@ func (l *Line) Validate() error {
 	p.check(l.Previous != l.Current, "previous", "%q is the current set", l.Previous)
 	p.check(isPercent(l.Percent), "percent", "%v is not a percentage of at most two decimals", l.Percent)
 	p.check(l.Percent == 100 || l.Previous != "", "percent", "%v, but there is no previous set for the others", l.Percent)
-	p = append(p, l.Gray.within("gray.")...)
+	p = append(p, l.Gray.validateAsField("gray.")...)
 	if l.Zero != nil {
 		p.check(l.Zero.By != "", "zero.by", "is missing: name the author")
 		p.check(l.PercentOf(l.Zero.Set) == 0, "percent", "%v, but %s; a person has to lift it first", l.Percent, l.Zero)

@@ -160,8 +160,8 @@ type notebook struct {
 	err     error           // error of the last write
 }
 
-// owes reports whether the stored entry is outdated.
-func (b *notebook) owes() bool { return len(b.heir) > 0 || !maps.Equal(b.on, b.written) }
+// isOutdated reports whether the stored entry is outdated.
+func (b *notebook) isOutdated() bool { return len(b.heir) > 0 || !maps.Equal(b.on, b.written) }
 
 func newNotebook(client *sdk.Client, notes Notes) notebook {
 	id := client.Identity()
@@ -172,10 +172,10 @@ func newNotebook(client *sdk.Client, notes Notes) notebook {
 // anyway.
 const noteLimit = 3 * time.Second
 
-// note records the sets before units begin on them. This takes one write per set in the life of a
+// recordSets records the sets before units begin on them. This takes one write per set in the life of a
 // process. A failed write is repeated later.
-func (f *Follower) note(ctx context.Context, sets ...string) {
-	if f.noted(sets) {
+func (f *Follower) recordSets(ctx context.Context, sets ...string) {
+	if f.isRecorded(sets) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, noteLimit)
@@ -191,20 +191,20 @@ func (f *Follower) note(ctx context.Context, sets ...string) {
 		}
 		return
 	}
-	if !f.noted(sets) { // the previous holder of turn may have recorded them
+	if !f.isRecorded(sets) { // the previous holder of turn may have recorded them
 		f.write(ctx, sets...)
 	}
 }
 
-func (f *Follower) noted(sets []string) bool {
+func (f *Follower) isRecorded(sets []string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return !slices.ContainsFunc(sets, func(s string) bool { return !f.book.on[s] })
 }
 
-// tidy writes pending changes and removes closed sets without units from the entry. When the
+// flushNotes writes pending changes and removes closed sets without units from the entry. When the
 // process ends, it removes all sets without units.
-func (f *Follower) tidy(ctx context.Context, end bool) {
+func (f *Follower) flushNotes(ctx context.Context, end bool) {
 	select {
 	case f.book.turn <- struct{}{}:
 		defer func() { <-f.book.turn }()
@@ -219,7 +219,7 @@ func (f *Follower) tidy(ctx context.Context, end bool) {
 			delete(f.book.on, name)
 		}
 	}
-	due := f.book.owes() || end && len(f.book.on) > 0 // the last entry must have exact numbers
+	due := f.book.isOutdated() || end && len(f.book.on) > 0 // the last entry must have exact numbers
 	f.mu.Unlock()
 	if due {
 		f.write(ctx)
@@ -273,16 +273,16 @@ func (f *Follower) publish(ctx context.Context, me *Holder, heir []string) error
 	return err
 }
 
-// keepNotes calls tidy after a closed set may have become empty, and at least every 30 s. It
+// syncNotes calls tidy after a closed set may have become empty, and at least every 30 s. It
 // waits for a random delay first, because many processes share a document.
-func (f *Follower) keepNotes(ctx context.Context) {
+func (f *Follower) syncNotes(ctx context.Context) {
 	for {
 		pause.Until(ctx, f.idle, follow.PollInterval)
 		if !pause.For(ctx, sdk.RandomDelay(f.client.Rules().Settings().Jitter())) {
 			return
 		}
 		if f.Line() != nil {
-			f.tidy(ctx, false)
+			f.flushNotes(ctx, false)
 		}
 	}
 }

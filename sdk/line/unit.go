@@ -55,7 +55,7 @@ func (f *Follower) Begin(ctx context.Context, attributes sdk.Attributes) (*Unit,
 		}
 		now := f.now.Load()
 		choice := now.Choose(request) // calls the caller's function, so it must run without the lock
-		f.note(ctx, choice.Set)
+		f.recordSets(ctx, choice.Set)
 		u, err := f.enter(now, choice)
 		if u != nil || err != nil {
 			return u, err
@@ -118,7 +118,7 @@ func (f *Follower) Resume(ctx context.Context, pins ...string) ([]*Unit, error) 
 func (f *Follower) inherit(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, noteLimit)
 	defer cancel()
-	f.tidy(ctx, false)
+	f.flushNotes(ctx, false)
 }
 
 func (f *Follower) resume(names, boots []string, errs []error) ([]*Unit, error) {

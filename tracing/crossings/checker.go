@@ -54,8 +54,8 @@ type Checker struct {
 	counts  map[Count]int // the key has Count 0
 }
 
-// held is a trace that has not been checked yet.
-type held struct {
+// pendingTrace is a trace that has not been checked yet.
+type pendingTrace struct {
 	id    TraceID
 	last  time.Time
 	nodes []node
@@ -97,20 +97,20 @@ func (c *Checker) Add(s Span, at time.Time) {
 	e := c.traces[s.Trace]
 	if e == nil {
 		c.split(s.Trace)
-		e = c.order.PushBack(&held{id: s.Trace})
+		e = c.order.PushBack(&pendingTrace{id: s.Trace})
 		c.traces[s.Trace] = e
 	} else {
 		c.order.MoveToBack(e)
 	}
-	h, _ := e.Value.(*held)
+	h, _ := e.Value.(*pendingTrace)
 	h.last = at
 	h.nodes = append(h.nodes, newNode(&s))
 	c.kept++
 	if len(h.nodes) >= maxTrace {
-		c.judge(e)
+		c.checkTrace(e)
 	}
 	for c.kept > c.window {
-		c.judge(c.order.Front())
+		c.checkTrace(c.order.Front())
 	}
 }
 
@@ -124,8 +124,8 @@ func (c *Checker) split(id TraceID) {
 	}
 }
 
-func (c *Checker) judge(e *list.Element) {
-	h, _ := c.order.Remove(e).(*held)
+func (c *Checker) checkTrace(e *list.Element) {
+	h, _ := c.order.Remove(e).(*pendingTrace)
 	delete(c.traces, h.id)
 	if len(c.gone[0]) > c.window/8 {
 		c.gone = [2]map[TraceID]struct{}{{}, c.gone[0]}
@@ -133,7 +133,7 @@ func (c *Checker) judge(e *list.Element) {
 	c.gone[0][h.id] = struct{}{}
 	c.kept -= len(h.nodes)
 	c.summary.Traces++
-	found, marked := judge(h.id, h.nodes)
+	found, marked := findCrossings(h.id, h.nodes)
 	if marked {
 		c.summary.Marked++
 	}
@@ -158,17 +158,17 @@ func (c *Checker) count(k Count) {
 // Settle checks the traces that received their last span before the given time.
 func (c *Checker) Settle(before time.Time) {
 	for e := c.order.Front(); e != nil; e = c.order.Front() {
-		if h, _ := e.Value.(*held); !h.last.Before(before) {
+		if h, _ := e.Value.(*pendingTrace); !h.last.Before(before) {
 			return
 		}
-		c.judge(e)
+		c.checkTrace(e)
 	}
 }
 
 // End checks all remaining traces.
 func (c *Checker) End() {
 	for c.order.Len() > 0 {
-		c.judge(c.order.Front())
+		c.checkTrace(c.order.Front())
 	}
 }
 

@@ -66,22 +66,22 @@ func readJSON(r io.Reader, each func(Span)) error {
 	if list {
 		_, _ = in.Token() // the bracket that isList has found
 	}
-	strange := error(nil) // why the first object in an unknown format has no spans
+	formatError := error(nil) // why the first object in an unknown format has no spans
 	found := false
 	for n := 1; ; n++ {
 		if list && !in.More() {
 			_, err := in.Token()
-			return cmp.Or(err, unless(found, strange))
+			return cmp.Or(err, unless(found, formatError))
 		}
 		var o object
 		switch err := in.Decode(&o); {
 		case errors.Is(err, io.EOF):
-			return unless(found, strange)
+			return unless(found, formatError)
 		case err != nil:
 			return fmt.Errorf("object %d: %w", n, err)
 		}
-		if strange == nil {
-			strange = o.strange()
+		if formatError == nil {
+			formatError = o.formatError()
 		}
 		for _, all := range [][]resourceSpans{o.ResourceSpans, o.Batches, o.Trace.ResourceSpans, o.Trace.Batches} {
 			found = found || len(all) > 0
@@ -147,9 +147,9 @@ type otlp struct {
 	Batches       []resourceSpans `json:"batches"`
 }
 
-// strange returns the reason why the object has no spans. It returns nil if the object contains
+// formatError returns the reason why the object has no spans. It returns nil if the object contains
 // another signal.
-func (o *object) strange() error {
+func (o *object) formatError() error {
 	switch {
 	case o.LocalEndpoint != nil:
 		return fmt.Errorf("%w: this is Zipkin's format", ErrNoSpans)

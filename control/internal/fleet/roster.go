@@ -75,7 +75,7 @@ func (r *Roster) Observe(now time.Time, reports []sdk.Report) {
 }
 
 // Disappeared returns the boot ids of members that are not in the reports, without those that are
-// excused or have said goodbye.
+// excused or have shut down cleanly.
 func (r *Roster) Disappeared(reports []sdk.Report) (boots []string) {
 	there := map[string]bool{}
 	for i := range reports {
@@ -89,7 +89,7 @@ func (r *Roster) Disappeared(reports []sdk.Report) (boots []string) {
 	return boots
 }
 
-// MarkLeaving marks processes that have said goodbye. They do not count as missing after their
+// MarkLeaving marks processes that have shut down cleanly. They do not count as missing after their
 // reports end.
 func (r *Roster) MarkLeaving(boots []string) {
 	for _, boot := range boots {
@@ -142,7 +142,7 @@ func (r *Roster) sorted() []*Member {
 }
 
 // Present returns the members that report now, and the missing ones. A member is not missing if
-// it is excused, has said goodbye, or was replaced. A successor has the same service, colour and
+// it is excused, has shut down cleanly, or was replaced. A successor has the same service, colour and
 // host, and was first seen after its predecessor had disappeared. It replaces only one member.
 func (r *Roster) Present() (present, missing []*Member) {
 	successors := map[*Member]bool{}
@@ -211,7 +211,7 @@ type Expected struct {
 }
 
 // Snapshot returns the present and the missing processes, for storage. [Roster.Restore] does not
-// bring back the other members: they have said goodbye, were replaced, or were excused and have
+// bring back the other members: they have shut down cleanly, were replaced, or were excused and have
 // disappeared.
 func (r *Roster) Snapshot() (expected []Expected) {
 	present, missing := r.Present()

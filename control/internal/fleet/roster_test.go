@@ -31,9 +31,9 @@ func TestSuccessors(t *testing.T) {
 	green := report("g", "order", sdk.Green, 4, sdk.ChannelReport{})
 	old := report("o", "order", sdk.Blue, 0, sdk.ChannelReport{})
 	tests := []struct {
-		name  string
-		looks [][]sdk.Report
-		want  int // missing
+		name         string
+		observations [][]sdk.Report
+		want         int // missing
 	}{
 		{"all there", [][]sdk.Report{{a, b}, {a, b}}, 0},
 		{"gone", [][]sdk.Report{{a}, {}}, 1},
@@ -48,7 +48,7 @@ func TestSuccessors(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			r := NewRoster()
-			for i, reports := range tt.looks {
+			for i, reports := range tt.observations {
 				r.Observe(time.Unix(int64(i), 0), reports)
 			}
 			if _, missing := r.Present(); len(missing) != tt.want {
@@ -64,9 +64,9 @@ func TestConvergedAt(t *testing.T) {
 	}
 	ch := channel()
 	tests := []struct {
-		name  string
-		looks [][]sdk.Report
-		want  int64
+		name         string
+		observations [][]sdk.Report
+		want         int64
 	}{
 		{"nobody", nil, 0},
 		{"the slowest counts", [][]sdk.Report{{at("a", 5), at("b", 3)}}, 3},
@@ -80,7 +80,7 @@ func TestConvergedAt(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			r := NewRoster()
-			for i, reports := range tt.looks {
+			for i, reports := range tt.observations {
 				r.Observe(time.Unix(int64(i), 0), reports)
 			}
 			if got := r.ConvergedAt(ch, sdk.Green); got != tt.want {

@@ -172,7 +172,7 @@ func (r *Roster) Save(ctx context.Context, docs documents.Client, ch *sdk.Channe
 	defer r.mu.Unlock()
 	r.savedAt = time.Now()
 	if err != nil {
-		return fmt.Errorf("roster of %s is not kept: %w", ch.Name, err)
+		return fmt.Errorf("roster of %s was not stored: %w", ch.Name, err)
 	}
 	if !overtaken {
 		r.saved = next

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// item is the state of a shard as this process knows it.
-type item struct {
+// shardState is the state of a shard as this process knows it.
+type shardState struct {
 	number int
 
 	mu    sync.Mutex
@@ -21,25 +21,25 @@ type item struct {
 	stop context.CancelCauseFunc // ends the active run; guarded by the job's mu
 }
 
-// item returns the state of a shard and creates it if necessary.
-func (j *Job) item(number int) *item {
+// shard returns the state of a shard and creates it if necessary.
+func (j *Job) shard(number int) *shardState {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for len(j.items) <= number {
-		j.items = append(j.items, &item{number: len(j.items)})
+		j.items = append(j.items, &shardState{number: len(j.items)})
 	}
 	return j.items[number]
 }
 
-// seen returns the claim and how long it has been unchanged.
-func (it *item) seen() (Claim, time.Duration) {
+// lastClaim returns the claim and how long it has been unchanged.
+func (it *shardState) lastClaim() (Claim, time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	return it.claim, time.Since(it.since)
 }
 
-// saw stores the document and its claim after they were read or written.
-func (it *item) saw(text string, c Claim) {
+// storeClaim stores the document and its claim after they were read or written.
+func (it *shardState) storeClaim(text string, c Claim) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	if text != it.text || it.since.IsZero() {
@@ -49,30 +49,30 @@ func (it *item) saw(text string, c Claim) {
 }
 
 // isFresh reports whether the document can be replaced without reading it again.
-func (it *item) isFresh() bool {
+func (it *shardState) isFresh() bool {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	return it.fresh
 }
 
-// stale marks the document as possibly changed.
-func (it *item) stale() {
+// markStale marks the document as possibly changed.
+func (it *shardState) markStale() {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	it.fresh = false
 }
 
 // document returns the text of the document as last read or written.
-func (it *item) document() string {
+func (it *shardState) document() string {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	return it.text
 }
 
-// take marks the shard as busy and returns true if a run for the trigger time can be attempted now.
+// tryAcquire marks the shard as busy and returns true if a run for the trigger time can be attempted now.
 // Otherwise it returns the delay until the next attempt; 0 means to wait for a change. Trigger
 // times up to since count as handled.
-func (it *item) take(due fire, since time.Time) (ok bool, wait time.Duration) {
+func (it *shardState) tryAcquire(due fire, since time.Time) (ok bool, wait time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	c := it.claim
@@ -88,7 +88,7 @@ func (it *item) take(due fire, since time.Time) (ok bool, wait time.Duration) {
 }
 
 // release ends an attempt and blocks the next one for the duration of pause.
-func (it *item) release(pause time.Duration) {
+func (it *shardState) release(pause time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	it.busy, it.after = false, time.Now().Add(pause)

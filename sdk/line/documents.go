@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// held is the newest valid document of a line, with the lists that it names.
-type held struct {
+// documentSet is the newest valid document of a line, with the lists that it names.
+type documentSet struct {
 	name     string
 	line     *Line // nil: no line yet
 	text     string
@@ -23,7 +23,7 @@ type held struct {
 }
 
 // wanted returns the data IDs of the documents to read.
-func (h *held) wanted() []string {
+func (h *documentSet) wanted() []string {
 	ids := []string{DataID(h.name)}
 	if h.line != nil {
 		for _, name := range h.line.Gray.Channel().Lists() {
@@ -33,16 +33,16 @@ func (h *held) wanted() []string {
 	return ids
 }
 
-// complete reports whether all lists were read at least once. Until then, the line cannot be
+// isComplete reports whether all lists were read at least once. Until then, the line cannot be
 // used: a rule without its list would send units to the wrong set.
-func (h *held) complete() bool {
+func (h *documentSet) isComplete() bool {
 	return !slices.ContainsFunc(h.wanted()[1:], func(id string) bool {
 		_, read := h.lists[strings.TrimPrefix(id, sdk.ListPrefix)]
 		return !read
 	})
 }
 
-func (h *held) chooser() *Chooser {
+func (h *documentSet) chooser() *Chooser {
 	var lists []*condition.List
 	for _, l := range h.lists {
 		if l != nil {
@@ -53,7 +53,7 @@ func (h *held) chooser() *Chooser {
 }
 
 // problem returns the reasons why newer documents are not followed.
-func (h *held) problem() error {
+func (h *documentSet) problem() error {
 	var errs []error
 	for _, id := range h.wanted() {
 		errs = append(errs, h.problems[id])
@@ -61,21 +61,21 @@ func (h *held) problem() error {
 	return errors.Join(errs...)
 }
 
-// take checks a document that was read or pushed. An invalid document leaves the last valid one
+// apply checks a document that was read or pushed. An invalid document leaves the last valid one
 // in force.
-func (h *held) take(dataID, text string, read bool) {
+func (h *documentSet) apply(dataID, text string, read bool) {
 	var err error
 	if name, ok := strings.CutPrefix(dataID, sdk.ListPrefix); ok {
-		err = h.takeList(name, text)
+		err = h.applyList(name, text)
 	} else {
-		err = h.takeLine(text)
+		err = h.applyLine(text)
 	}
 	if !h.lag.Tolerates(dataID, errors.Is(err, sdk.ErrGoesBack), read) {
 		h.problems[dataID] = err
 	}
 }
 
-func (h *held) takeLine(text string) error {
+func (h *documentSet) applyLine(text string) error {
 	if text == "" && h.line == nil {
 		return ErrNoLine
 	}
@@ -93,7 +93,7 @@ func (h *held) takeLine(text string) error {
 	return err
 }
 
-func (h *held) takeList(name, text string) error {
+func (h *documentSet) applyList(name, text string) error {
 	have := h.lists[name]
 	l, err := condition.ParseList(text)
 	if text == "" {

@@ -26,10 +26,10 @@ func (c *Client) run(ctx context.Context) {
 // endRound publishes the documents of a round of the follower, and checks the parts.
 func (c *Client) endRound(readErr error) {
 	if c.state.indexRead {
-		c.show(readErr == nil)
+		c.publishIfComplete(readErr == nil)
 	}
 	if c.Rules().Origin() == NotLoaded && c.age() >= c.cfg.startTimeout {
-		c.giveUpWaiting()
+		c.useFallbackRules()
 	}
 	c.recheck()
 }
@@ -42,7 +42,7 @@ func (c *Client) applyPushes(inbox map[string][]string) (readIndex bool) {
 		c.state.setIndex(text)
 		readIndex = c.state.index.problem != nil
 	}
-	c.state.judgeLists(inbox)
+	c.state.applyLists(inbox)
 	for _, dataID := range slices.Sorted(maps.Keys(inbox)) {
 		name, ok := strings.CutPrefix(dataID, ChannelPrefix)
 		for _, text := range inbox[dataID] {
@@ -69,7 +69,7 @@ func (c *Client) read(ctx context.Context, poll bool) (err error) {
 	if ctx.Err() != nil {
 		return err // a shutdown is not an outage
 	}
-	c.noteSource(err)
+	c.recordSourceResult(err)
 	if err != nil {
 		c.stats.loadErrors.Add(1)
 	}
@@ -142,10 +142,10 @@ func (c *Client) loadChannels(ctx context.Context, names []string) error {
 	return cmp.Or(errs...)
 }
 
-// show publishes the documents read so far. A process that has no rules yet publishes a pushed
+// publishIfComplete publishes the documents read so far. A process that has no rules yet publishes a pushed
 // index only after it has read all channels of that index, because a missing channel would count
 // as idle.
-func (c *Client) show(all bool) {
+func (c *Client) publishIfComplete(all bool) {
 	switch origin := c.Rules().Origin(); {
 	case all || origin == FromSource || origin == FromFile:
 		c.publish()
@@ -167,7 +167,7 @@ func (c *Client) publish() {
 // install publishes a snapshot unless it equals the current one.
 func (c *Client) install(r *Rules) {
 	before := c.Rules()
-	if same(before, r) {
+	if sameSnapshot(before, r) {
 		return
 	}
 	c.stats.applied.Add(1) // before the snapshot becomes visible
@@ -189,7 +189,7 @@ func (c *Client) install(r *Rules) {
 	poke(c.report)
 }
 
-func same(a, b *Rules) bool {
+func sameSnapshot(a, b *Rules) bool {
 	if a.origin != b.origin || len(a.channels) != len(b.channels) || len(a.problems) != len(b.problems) || a.index.Revision != b.index.Revision || !maps.Equal(a.lists, b.lists) {
 		return false
 	}
@@ -229,8 +229,8 @@ func (c *Client) logChange(before, now *Rules) {
 	}
 }
 
-// giveUpWaiting falls back to the last-good file when the start timeout has passed.
-func (c *Client) giveUpWaiting() {
+// useFallbackRules falls back to the last-good file when the start timeout has passed.
+func (c *Client) useFallbackRules() {
 	if f := c.state.fallback; f != nil {
 		if err := c.state.load(f); err == nil {
 			c.cfg.logger.Warn("bluegreen: no answer from the rules' source; following the last good ones",

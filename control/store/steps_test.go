@@ -215,12 +215,12 @@ func (e *publishModel) step() {
 		}
 		return
 	}
-	e.judge(cur, e.r.doc)
+	e.checkPublish(cur, e.r.doc)
 	e.docs = append(e.docs, e.r.doc.Channel)
 }
 
-// judge checks the publish with its own implementation of the rules.
-func (e *publishModel) judge(prev *sdk.Channel, doc Doc) {
+// checkPublish checks the publish with its own implementation of the rules.
+func (e *publishModel) checkPublish(prev *sdk.Channel, doc Doc) {
 	next, err := sdk.ParseChannelStrict(doc.Text)
 	if err != nil {
 		e.t.Fatalf("invalid document: %v", err)
@@ -236,7 +236,7 @@ func (e *publishModel) judge(prev *sdk.Channel, doc Doc) {
 		}
 		if was && !is {
 			left++
-			e.judgeLeave(prev, c)
+			e.checkColorLeaves(prev, c)
 		}
 	}
 	if in > 0 && left > 0 || left == 2 {
@@ -244,9 +244,9 @@ func (e *publishModel) judge(prev *sdk.Channel, doc Doc) {
 	}
 }
 
-// judgeLeave checks each process of the other colour, also those that are gone. It must have
+// checkColorLeaves checks each process of the other colour, also those that are gone. It must have
 // converged at a revision since which that colour was in without a break.
-func (e *publishModel) judgeLeave(prev *sdk.Channel, color sdk.Color) {
+func (e *publishModel) checkColorLeaves(prev *sdk.Channel, color sdk.Color) {
 	other, found := color.Other(), false
 	for boot, a := range e.agents {
 		if a.Identity.Color != other || !prev.Has(a.Identity.Service) {

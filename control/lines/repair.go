@@ -34,15 +34,15 @@ func (l *Lines) Repair(ctx context.Context, name string) (*line.Line, error) {
 			return nil, err
 		}
 	}
-	again := Step{what: "repair", next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) { return cur.Clone(), nil }}
-	next, err := again.apply(now, l.known(ctx, now), l.store.Sign(again.what))
+	again := Step{description: "repair", next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) { return cur.Clone(), nil }}
+	next, err := again.apply(now, l.highestFollowed(ctx, now), l.store.Sign(again.description))
 	if err != nil {
 		return nil, err
 	}
 	if err := l.publish(ctx, next, text); err != nil {
 		return nil, err
 	}
-	return next, l.followed(ctx, next)
+	return next, l.awaitConverged(ctx, next)
 }
 
 // Lint finds problems in the documents of lines, and processes that do not follow them.
@@ -73,7 +73,7 @@ func (l *Lines) Lint(ctx context.Context) (found []store.Finding, err error) {
 		}
 		for _, p := range followers(name, reports) {
 			if p.Problem != "" || p.Follows != now.Revision {
-				found = append(found, store.Finding{Severity: store.Notice, Where: p.hold("", "").String(), Text: p.outdated(now)})
+				found = append(found, store.Finding{Severity: store.Notice, Where: p.blocker("", "").String(), Text: p.outdated(now)})
 			}
 		}
 	}

@@ -174,7 +174,7 @@ func Withdraw(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 		return nil, err
 	}
 	if other := color.Other(); cur.Stage.Of(other) == sdk.Out {
-		return nil, refuse(S2, cur, "%s is out: nobody could take over from %s", other, color)
+		return nil, refuse(S2, cur, "%s is out and cannot take the traffic of %s", other, color)
 	}
 	next := withoutGuests(cur, color)
 	next.Share = zeroShare(cur.Share, color)

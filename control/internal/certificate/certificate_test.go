@@ -20,9 +20,9 @@ type truth struct {
 	excused bool
 }
 
-// estates draws a cluster and a document with blue out. Each process may have any fault, and the
+// drawCluster draws a cluster and a document with blue out. Each process may have any fault, and the
 // clocks differ by minutes.
-func estates(t *rapid.T, doc fleet.Document) []truth {
+func drawCluster(t *rapid.T, doc fleet.Document) []truth {
 	var all []truth
 	sound := rapid.Bool().Draw(t, "all is well")
 	for i := range rapid.IntRange(1, 6).Draw(t, "processes") {
@@ -105,20 +105,20 @@ func mayCertify(doc fleet.Document, out int64, all []truth) bool {
 			continue
 		}
 		ok = ok && tr.known && ch.Starts.Blue == tr.before.Channels[0].Starts.Blue
-		said := map[string]bool{}
+		reported := map[string]bool{}
 		for i, w := range ch.Work {
-			said[w.Kind] = true
+			reported[w.Kind] = true
 			ok = ok && w.Drained && w.Running == 0 && w.Pending == 0 && w.Revision >= out && w.Starts == tr.before.Channels[0].Work[i].Starts
 		}
 		for _, kind := range tr.rep.Caps {
-			ok = ok && said[kind]
+			ok = ok && reported[kind]
 		}
 	}
 	return ok && count["order"] > 0 && count["payment"] > 0
 }
 
-// judged returns the blockers that the roster finds in the cluster.
-func judged(doc fleet.Document, out int64, all []truth) []fleet.Blocker {
+// findBlockers returns the blockers that the roster finds in the cluster.
+func findBlockers(doc fleet.Document, out int64, all []truth) []fleet.Blocker {
 	r := fleet.NewRoster()
 	var first, second []sdk.Report
 	for _, tr := range all {
@@ -156,12 +156,12 @@ func outDoc() (doc fleet.Document, out int64) {
 }
 
 // A certificate is given if and only if every process allows it.
-func TestJudgementIsExact(t *testing.T) {
+func TestCheckIsExact(t *testing.T) {
 	doc, out := outDoc()
 	given := 0
 	rapid.Check(t, func(t *rapid.T) {
-		all := estates(t, doc)
-		blockers := judged(doc, out, all)
+		all := drawCluster(t, doc)
+		blockers := findBlockers(doc, out, all)
 		may := mayCertify(doc, out, all)
 		if may != (len(blockers) == 0) {
 			t.Fatalf("may be certified: %v; the judgement: %v", may, blockers)
@@ -176,7 +176,7 @@ func TestJudgementIsExact(t *testing.T) {
 }
 
 // Each fault alone blocks the certificate, and the blocker names the process.
-func TestJudgementNames(t *testing.T) {
+func TestCheckNamesBlockers(t *testing.T) {
 	doc, out := outDoc()
 	sound := func() []truth {
 		var all []truth
@@ -234,7 +234,7 @@ func TestJudgementNames(t *testing.T) {
 	for _, tt := range tests {
 		all := sound()
 		tt.spoil(all)
-		blockers := judged(doc, out, all)
+		blockers := findBlockers(doc, out, all)
 		switch {
 		case tt.want == "" && len(blockers) > 0:
 			t.Errorf("%s: got %v, want nothing", tt.name, blockers)

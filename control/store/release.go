@@ -64,7 +64,7 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 	if err := r.awaitConverged(ctx); err != nil {
 		return r.doc, err
 	}
-	return r.doc, r.waitFor(ctx, "requests from before the release end", s.cfg.settle)
+	return r.doc, r.waitFor(ctx, "requests from before the release end", s.cfg.settleTime)
 }
 
 // Open brings in a colour that is out. It returns when all processes have converged with the
@@ -196,7 +196,7 @@ func (r *operation) drainAndTakeOut(ctx context.Context, color sdk.Color) error 
 		return err
 	}
 	if r.doc.Stage.Of(color) > sdk.Registered {
-		if err := r.waitFor(ctx, "messages under way arrive", r.cfg.linger); err != nil {
+		if err := r.waitFor(ctx, "messages under way arrive", r.cfg.consumeGrace); err != nil {
 			return err
 		}
 		next, err := HandOver(r.doc.Channel, color)
@@ -279,7 +279,7 @@ func (r *operation) awaitWithinAbortLimit(ctx context.Context, color sdk.Color) 
 	case ctx.Err() != nil:
 		return err
 	case errors.Is(err, errAbortLimit), isWait && w.Cause == nil:
-		r.emit(Warned{r.doc.Name, fmt.Sprintf("%s was not silent after %s; what is under way crosses", color, r.cfg.abort)})
+		r.emit(Warned{r.doc.Name, fmt.Sprintf("%s was not silent after %s; its in-flight requests continue as cross-colour calls", color, r.cfg.abort)})
 		return r.reloadDocument(ctx)
 	}
 	return err

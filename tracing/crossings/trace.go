@@ -104,8 +104,8 @@ func (n *node) mark(channel unique.Handle[string]) (mark, bool) {
 	return mark{}, false
 }
 
-// judgement is the state while one trace is checked.
-type judgement struct {
+// traceCheck is the state while one trace is checked.
+type traceCheck struct {
 	trace TraceID
 	nodes []node
 	byID  map[SpanID]*node
@@ -116,20 +116,20 @@ type judgement struct {
 // maxSteps is the maximum number of steps from spans to their parents in one trace.
 const maxSteps = 1_000_000
 
-// judge returns the crossings of a trace; marked is false if no span has a decision. The result
+// findCrossings returns the crossings of a trace; marked is false if no span has a decision. The result
 // depends only on the set of spans, not on their order.
 //
-// judge compares each span with a colour with the nearest span above it that has one for the same
+// findCrossings compares each span with a colour with the nearest span above it that has one for the same
 // channel. If there is none, the channel was decided below the root, or spans above are missing.
-// judge compares such spans with the first of them.
-func judge(trace TraceID, nodes []node) (found []Crossing, marked bool) {
+// findCrossings compares such spans with the first of them.
+func findCrossings(trace TraceID, nodes []node) (found []Crossing, marked bool) {
 	for i := range nodes {
 		marked = marked || len(nodes[i].marks) > 0
 	}
 	if !marked {
 		return nil, false
 	}
-	j := &judgement{trace, slices.Clone(nodes), map[SpanID]*node{}, map[unique.Handle[string]]*node{}, maxSteps}
+	j := &traceCheck{trace, slices.Clone(nodes), map[SpanID]*node{}, map[unique.Handle[string]]*node{}, maxSteps}
 	slices.SortStableFunc(j.nodes, func(a, b node) int {
 		return cmp.Or(bytes.Compare(a.id[:], b.id[:]), cmp.Compare(len(b.marks), len(a.marks)))
 	})
@@ -159,7 +159,7 @@ func judge(trace TraceID, nodes []node) (found []Crossing, marked bool) {
 
 // compare returns the crossing that led to a span, if there is one. If complete is true, it
 // handles only spans with a known path to the root, otherwise only the other spans.
-func (j *judgement) compare(n *node, m mark, complete bool) (Crossing, bool) {
+func (j *traceCheck) compare(n *node, m mark, complete bool) (Crossing, bool) {
 	above, whole := j.above(n, m.channel)
 	if whole != complete {
 		return Crossing{}, false
@@ -189,7 +189,7 @@ func (j *judgement) compare(n *node, m mark, complete bool) (Crossing, bool) {
 
 // above returns the nearest span above n with a colour for the channel. whole is true if the path
 // to that span, or otherwise to the root, is complete.
-func (j *judgement) above(n *node, channel unique.Handle[string]) (above *node, whole bool) {
+func (j *traceCheck) above(n *node, channel unique.Handle[string]) (above *node, whole bool) {
 	for range j.nodes {
 		if j.steps--; j.steps < 0 {
 			break
@@ -209,8 +209,8 @@ func (j *judgement) above(n *node, channel unique.Handle[string]) (above *node, 
 
 // reason returns why n has another colour than above: the reason that the caller reported, or
 // otherwise the one that follows from the spans in between.
-func (j *judgement) reason(n, above *node, m mark) sdk.Reason {
-	message, strange, caller := n.consumer, false, n.service
+func (j *traceCheck) reason(n, above *node, m mark) sdk.Reason {
+	message, formatError, caller := n.consumer, false, n.service
 	for at, steps := j.byID[n.parent], 0; at != nil && steps < len(j.nodes); at, steps = j.byID[at.parent], steps+1 {
 		if caller == n.service {
 			caller = at.service
@@ -224,14 +224,14 @@ func (j *judgement) reason(n, above *node, m mark) sdk.Reason {
 			break
 		}
 		message = message || at.consumer
-		strange = strange || above != nil && at.service != above.service && at.service != n.service
+		formatError = formatError || above != nil && at.service != above.service && at.service != n.service
 	}
 	switch source := m.source.Value(); {
 	case message:
 		return Message
 	case source == sdk.Late:
 		return sdk.Late
-	case source == sdk.OwnColor, strange: // no decisions arrived, or a service in between does not support colours
+	case source == sdk.OwnColor, formatError: // no decisions arrived, or a service in between does not support colours
 		return Plain
 	case above == nil: // decided below the root
 		return sdk.Late
@@ -243,7 +243,7 @@ func (j *judgement) reason(n, above *node, m mark) sdk.Reason {
 // spans.
 const maxPath = 32
 
-func (j *judgement) path(n *node, channel unique.Handle[string]) []Hop {
+func (j *traceCheck) path(n *node, channel unique.Handle[string]) []Hop {
 	var hops []Hop
 	for ; n != nil && len(hops) < maxPath; n = j.byID[n.parent] {
 		m, _ := n.mark(channel)

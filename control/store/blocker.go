@@ -50,30 +50,30 @@ type Hold struct {
 
 // String returns the process, the kind and the details on one line.
 func (h Hold) String() string {
-	who := ""
+	subject := ""
 	if h.Service != "" {
-		who = h.Service + "/" + h.Color.String()
+		subject = h.Service + "/" + h.Color.String()
 	}
 	if h.Boot != "" {
-		who += fmt.Sprintf(" %s:%d [%s]", h.Host, h.PID, h.Boot)
+		subject += fmt.Sprintf(" %s:%d [%s]", h.Host, h.PID, h.Boot)
 	}
-	parts := []string{who, string(h.Kind), h.Detail}
+	parts := []string{subject, string(h.Kind), h.Detail}
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " ")
 }
 
-func holdOf(id sdk.Identity, kind HoldKind, detail string) Hold {
+func blockerOf(id sdk.Identity, kind HoldKind, detail string) Hold {
 	return Hold{Kind: kind, Service: id.Service, Color: id.Color, Host: id.Host, PID: id.PID, Boot: id.Boot, Detail: detail}
 }
 
-// holdsOf returns the blockers in their released form, sorted.
-func holdsOf(blockers []fleet.Blocker) (holds []Hold) {
+// publicBlockers returns the blockers in their released form, sorted.
+func publicBlockers(blockers []fleet.Blocker) (holds []Hold) {
 	for _, b := range blockers {
-		holds = append(holds, holdOf(b.Process, HoldKind(b.Kind), b.Detail))
+		holds = append(holds, blockerOf(b.Process, HoldKind(b.Kind), b.Detail))
 	}
-	return sortHolds(holds)
+	return sortBlockers(holds)
 }
 
-func sortHolds(holds []Hold) []Hold {
+func sortBlockers(holds []Hold) []Hold {
 	slices.SortFunc(holds, func(a, b Hold) int {
 		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Color, b.Color),
 			cmp.Compare(a.Boot, b.Boot), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Detail, b.Detail))

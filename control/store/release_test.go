@@ -17,7 +17,7 @@ func asType[T error](err error) (T, bool) { return errors.AsType[T](err) }
 func share(blue, green int) sdk.PerColor[int] { return sdk.PerColor[int]{Blue: blue, Green: green} }
 
 func TestWholeRelease(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		for round, color := range []sdk.Color{sdk.Blue, sdk.Green} {
 			cert, err := w.store.Close(w.ctx, "checkout", color)
@@ -115,7 +115,7 @@ func TestCloseSteps(t *testing.T) {
 // one.
 func closeSteps(t *testing.T, before func(w *testCluster, order string), quiet ...string) {
 	t.Helper()
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		before(w, "order-green-2")
 		w.events = nil
@@ -148,7 +148,7 @@ func closeSteps(t *testing.T, before func(w *testCluster, order string), quiet .
 
 // Work in flight in any process, also outside the channel, keeps a colour in.
 func TestCloseWaitsForWork(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		w.counter(gateway).Begin(sdk.Blue)
 		began, ended := time.Now(), time.Time{}
@@ -157,7 +157,7 @@ func TestCloseWaitsForWork(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, w.log())
 		}
-		if ended.IsZero() || !w.said("waiting for blue silent", "gateway", "busy") {
+		if ended.IsZero() || !w.hasEvent("waiting for blue silent", "gateway", "busy") {
 			t.Errorf("the close did not wait for the request:\n%s", w.log())
 		}
 		entries, _ := w.store.History(w.ctx, "checkout")
@@ -174,7 +174,7 @@ func TestCloseWaitsForWork(t *testing.T) {
 
 // If a chain of requests continues between the zero rounds, the rounds start again.
 func TestZeroRoundsStartAgain(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		done := make(chan struct{})
 		go func() { // short requests that no round sees in flight
@@ -193,7 +193,7 @@ func TestZeroRoundsStartAgain(t *testing.T) {
 		default:
 			t.Error("closed while requests still came")
 		}
-		if !w.said("zero rounds of blue starts again", "gateway") {
+		if !w.hasEvent("zero rounds of blue starts again", "gateway") {
 			t.Errorf("no repeated round:\n%s", w.log())
 		}
 	})
@@ -201,7 +201,7 @@ func TestZeroRoundsStartAgain(t *testing.T) {
 
 // A process of the channel without a colour blocks a release, unless the operator allows it.
 func TestNeutralProcess(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		w.start("order", sdk.Neutral, "v1")
 		<-time.After(time.Minute)
@@ -210,7 +210,7 @@ func TestNeutralProcess(t *testing.T) {
 		if _, err := w.store.With(WithNeutral(true)).Close(w.ctx, "checkout", sdk.Blue); err != nil {
 			t.Error(err)
 		}
-		if !w.said("warning", "order/neutral") {
+		if !w.hasEvent("warning", "order/neutral") {
 			t.Error("no warning")
 		}
 		_, err = w.store.Open(w.ctx, "checkout", sdk.Blue)
@@ -218,7 +218,7 @@ func TestNeutralProcess(t *testing.T) {
 	})
 }
 
-func TestCloseIsHeld(t *testing.T) {
+func TestCloseIsBlocked(t *testing.T) {
 	tests := []struct {
 		name  string
 		upset func(w *testCluster, gateway string)
@@ -247,7 +247,7 @@ func TestCloseIsHeld(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				gateway := w.active()
 				tt.upset(w, gateway)
 				_, err := w.store.Close(w.ctx, "checkout", sdk.Blue)
@@ -292,7 +292,7 @@ func TestVanishedProcess(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				gateway := w.active()
 				tt.after(w, gateway)
 				_, err := w.store.With(append(tt.opts, WithTimeout(30*time.Second))...).Close(w.ctx, "checkout", sdk.Blue)
@@ -307,7 +307,7 @@ func TestVanishedProcess(t *testing.T) {
 // A wait for a document that another operator has replaced proves nothing. It ends with a
 // conflict. A second call continues from the current document.
 func TestTwoOperators(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		second := New(w.memory, WithAuthor("bob@desk"))
 		once := true
@@ -335,7 +335,7 @@ func TestTwoOperators(t *testing.T) {
 
 // A wait ends soon after the document was replaced, and the error names the author.
 func TestWaitForReplacedDocument(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
 		w.counter(gateway).Begin(sdk.Blue)
 		w.later(40*time.Second+123*time.Millisecond, func() { // not at the same time as a probe
@@ -357,7 +357,7 @@ func TestWaitForReplacedDocument(t *testing.T) {
 // If two channels with a common service start a release at the same time, exactly one claim
 // succeeds.
 func TestClaims(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.shop()
 		if _, err := w.store.Create(w.ctx, "billing", []string{"payment"}); err != nil {
 			t.Fatal(err)
@@ -382,7 +382,7 @@ func TestClaims(t *testing.T) {
 
 // A finish that ends late does not remove the claims of the next release.
 func TestLateFinish(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		must(t)(w.store.Finish(w.ctx, "checkout"))
 		idle := w.doc()

@@ -123,7 +123,7 @@ func plural(kind string) string {
 	case sdk.KindMQ:
 		return "messages"
 	case sdk.KindJob:
-		return "job items"
+		return "job shards"
 	}
 	return kind + " items"
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// maxSightings is the maximum number of instances of one service in a report.
-const maxSightings = 4
+// maxUncoloured is the maximum number of instances of one service in a report.
+const maxUncoloured = 4
 
 // observe collects the observations of all parts and keeps those about services of channels, in a
 // fixed order.
@@ -15,7 +15,7 @@ func (c *Client) observe(parts []namedPart, rules *Rules) Sights {
 	var seen Sights
 	for _, p := range parts {
 		if o, ok := p.part.(Observer); ok {
-			c.guard("part "+p.name, func() {
+			c.callSafely("part "+p.name, func() {
 				s := o.Observe()
 				seen.Uncoloured = append(seen.Uncoloured, s.Uncoloured...)
 				seen.Shared = append(seen.Shared, s.Shared...)
@@ -37,12 +37,12 @@ func (s Sights) relevant(rules *Rules) Sights {
 		}
 	}
 	var kept Sights
-	sightings := slices.SortedFunc(slices.Values(s.Uncoloured), func(a, b Sighting) int {
+	instances := slices.SortedFunc(slices.Values(s.Uncoloured), func(a, b Sighting) int {
 		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Address, b.Address))
 	})
 	of := map[string]int{}
-	for _, x := range slices.Compact(sightings) {
-		if of[x.Service]++; named[x.Service] && of[x.Service] <= maxSightings {
+	for _, x := range slices.Compact(instances) {
+		if of[x.Service]++; named[x.Service] && of[x.Service] <= maxUncoloured {
 			kept.Uncoloured = append(kept.Uncoloured, x)
 		}
 	}
@@ -57,9 +57,9 @@ func (s Sights) relevant(rules *Rules) Sights {
 	return kept
 }
 
-// tells reports whether s contains a change that is worth a report: other services, not only
+// isWorthReporting reports whether s contains a change that is worth a report: other services, not only
 // other instances. The instances change too often to report each change.
-func (s Sights) tells(was Sights) bool {
+func (s Sights) isWorthReporting(was Sights) bool {
 	return !slices.Equal(s.Shared, was.Shared) || !slices.Equal(s.uncoloured(), was.uncoloured())
 }
 

@@ -8,32 +8,32 @@ import (
 	"time"
 )
 
-// seeingPart is a part that returns the observations set by the test.
-type seeingPart struct {
-	mu     sync.Mutex
-	sights Sights
+// fakeObserver is a part that returns the observations set by the test.
+type fakeObserver struct {
+	mu           sync.Mutex
+	observations Sights
 }
 
-func (p *seeingPart) Behind(*Channel) []string { return nil }
+func (p *fakeObserver) Behind(*Channel) []string { return nil }
 
-func (p *seeingPart) Observe() Sights {
+func (p *fakeObserver) Observe() Sights {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.sights
+	return p.observations
 }
 
-func (p *seeingPart) see(c *Client, s Sights) {
+func (p *fakeObserver) see(c *Client, s Sights) {
 	p.mu.Lock()
-	p.sights = s
+	p.observations = s
 	p.mu.Unlock()
 	c.Recheck()
 }
 
-// TestSightsAreReported: a report contains observations about services of channels, without
+// TestObservationsAreReported: a report contains observations about services of channels, without
 // duplicates. Only an observation about another service causes a new report.
-func TestSightsAreReported(t *testing.T) {
+func TestObservationsAreReported(t *testing.T) {
 	reporting(t, time.Second, func(t *testing.T, w *testClient, r *counting, _ *blindPart) {
-		p := &seeingPart{}
+		p := &fakeObserver{}
 		w.client.AddPart("eyes", p)
 		time.Sleep(3 * time.Second)
 		at := func(service string, n int) Sighting { return Sighting{service, fmt.Sprintf("10.0.0.%d:20880", n)} }

@@ -10,10 +10,10 @@ import (
 
 func publishedAt(at time.Time) func(*Channel) { return func(c *Channel) { c.Publish.At = at } }
 
-// TestIdleChannelsThatChangedLately: a process reports the recently published idle channels, even
+// TestRecentlyChangedIdleChannels: a process reports the recently published idle channels, even
 // those that do not list its service. Control waits for the channel whose release has just
 // finished, even if the process is blind to other colours.
-func TestIdleChannelsThatChangedLately(t *testing.T) {
+func TestRecentlyChangedIdleChannels(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now().UTC()
 		var channels []*Channel

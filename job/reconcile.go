@@ -19,18 +19,18 @@ const (
 	unfitFor = 10 * time.Second
 	// behindFor is how long a process waits for newer rules that other processes already follow.
 	behindFor = 30 * time.Second
-	// settleFor is how long a process leaves a new agreement unchanged.
-	settleFor = 5 * time.Second
+	// minAgreementAge is how long a process leaves a new agreement unchanged.
+	minAgreementAge = 5 * time.Second
 	// After a trigger time, each process checks whether all shards were started, because the
-	// processes do not all see the same members at once. The first check comes after lookAgain, and
-	// each later one after looksApart times the previous delay.
-	lookAgain  = 3 * time.Second
-	looksApart = 4
+	// processes do not all see the same members at once. The first check comes after recheckDelay, and
+	// each later one after recheckSpacing times the previous delay.
+	recheckDelay   = 3 * time.Second
+	recheckSpacing = 4
 )
 
-// look starts the shards that are due. It returns the delay until the next call; 0 means to wait
+// reconcileShards starts the shards that are due. It returns the delay until the next call; 0 means to wait
 // for a change.
-func (j *Job) look() time.Duration {
+func (j *Job) reconcileShards() time.Duration {
 	now := j.cfg.now()
 	if j.gate.Open() != nil {
 		return j.drain()
@@ -41,25 +41,25 @@ func (j *Job) look() time.Duration {
 	if j.self.Lane != "" {
 		next = sooner(next, makeSure(time.Since(j.began), unfitFor))
 	}
-	if len(j.due(now)) == 0 && j.known() != nil && j.self.Lane == "" {
+	if len(j.due(now)) == 0 && j.lastAgreement() != nil && j.self.Lane == "" {
 		return next // no run can be due
 	}
-	a, members, err := j.agree(now)
+	a, members, err := j.syncAgreement(now)
 	if errors.Is(err, errNoAgreement) && j.self.Lane != "" { // no run was requested
-		j.note(nil)
+		j.recordResult(nil)
 		return next
 	}
 	if errors.Is(err, errNoAgreement) || errors.Is(err, errBehind) {
-		j.replaceTrouble(err)
+		j.replaceError(err)
 		return sooner(next, firstPause)
 	}
-	j.note(err)
+	j.recordResult(err)
 	if err != nil {
-		return sooner(next, lookAgain)
+		return sooner(next, recheckDelay)
 	}
 	next = sooner(next, j.upcoming(now)) // the requested time may still be in the future on this clock
 	for _, due := range j.due(now) {
-		next = sooner(next, j.share(a, members, due))
+		next = sooner(next, j.startOwnShards(a, members, due))
 		next = sooner(next, makeSure(now.Sub(due.at), j.startDeadline()))
 	}
 	return next
@@ -80,7 +80,7 @@ func (j *Job) scheduled(now time.Time) fire {
 
 // manual returns the time of the newest run that an operator requested, or the zero time.
 func (j *Job) manual() time.Time {
-	if a := j.known(); a != nil && a.Manual != nil {
+	if a := j.lastAgreement(); a != nil && a.Manual != nil {
 		return a.Manual.At
 	}
 	return time.Time{}
@@ -104,9 +104,9 @@ func (j *Job) upcoming(now time.Time) time.Duration {
 }
 
 // makeSure returns the delay until the next check that all shards were started. since is the time
-// since the trigger time. It returns 0 if no check is left within the duration of patience.
-func makeSure(since, patience time.Duration) time.Duration {
-	for at := lookAgain; at <= patience; at *= looksApart {
+// since the trigger time. It returns 0 if no check is left within gracePeriod.
+func makeSure(since, gracePeriod time.Duration) time.Duration {
+	for at := recheckDelay; at <= gracePeriod; at *= recheckSpacing {
 		if at > since {
 			return at - since
 		}
@@ -122,8 +122,8 @@ func sooner(a, b time.Duration) time.Duration {
 	return a
 }
 
-// known returns the newest agreement that this process has seen, or nil.
-func (j *Job) known() *Agreement {
+// lastAgreement returns the newest agreement that this process has seen, or nil.
+func (j *Job) lastAgreement() *Agreement {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.agreement
@@ -158,15 +158,15 @@ func (j *Job) opened() {
 	j.closed = time.Time{}
 }
 
-// open reports whether the rules allow a member to start shards at the times of the schedule.
-func (j *Job) open(m Member) bool {
+// mayStart reports whether the rules allow a member to start shards at the times of the schedule.
+func (j *Job) mayStart(m Member) bool {
 	return serving(j.gate.client.Rules(), j.gate.self.Service, "", nil)(m)
 }
 
-// agree reads the agreement, and updates it if this process is responsible for that. The result may
+// syncAgreement reads the agreement, and updates it if this process is responsible for that. The result may
 // differ from the document for a moment. Two processes may then try to run the same shard, and only
 // one of them gets the claim.
-func (j *Job) agree(now time.Time) (*Agreement, []Member, error) {
+func (j *Job) syncAgreement(now time.Time) (*Agreement, []Member, error) {
 	ctx, cancel := context.WithTimeout(j.ctx, 2*askLimit)
 	defer cancel()
 	members, err := j.members(ctx)
@@ -182,21 +182,21 @@ func (j *Job) agree(now time.Time) (*Agreement, []Member, error) {
 		if err != nil {
 			return nil, nil, fmt.Errorf("document %s: %w", j.list, err)
 		}
-		next, err := j.renew(ctx, a, members, now)
+		next, err := j.nextAgreement(ctx, a, members, now)
 		if err != nil {
 			return nil, nil, err
 		}
 		if a != nil {
-			j.learn(a)
-			if j.behind(a.Rules) {
+			j.storeAgreement(a)
+			if j.isBehind(a.Rules) {
 				return nil, nil, errBehind
 			}
 		}
 		there := a != nil && (a.founded() || j.self.Lane != "")
 		switch {
-		case next == a || there && (j.young() || !first(members, j.open, j.self.ID)):
+		case next == a || there && (j.isAgreementRecent() || !isLeader(members, j.mayStart, j.self.ID)):
 			return next, members, nil // all other processes compute the same
-		case !first(members, j.open, j.self.ID):
+		case !isLeader(members, j.mayStart, j.self.ID):
 			return nil, nil, fmt.Errorf("document %s: %w", j.list, errNoAgreement)
 		}
 		if err := j.publish(ctx, next, text); !errors.Is(err, sdk.ErrConflict) {
@@ -218,10 +218,10 @@ func (j *Job) basis() (b Basis) {
 	return b
 }
 
-// behind reports whether other processes follow newer rules than this one, and requests these
+// isBehind reports whether other processes follow newer rules than this one, and requests these
 // rules. They may have drained this process while it was disconnected. After behindFor it returns
 // false, because a channel may have been deleted.
-func (j *Job) behind(b Basis) bool {
+func (j *Job) isBehind(b Basis) bool {
 	client := j.gate.client
 	if b.Channel == "" {
 		return false
@@ -249,9 +249,9 @@ func (j *Job) members(ctx context.Context) ([]Member, error) {
 	return members, nil
 }
 
-// renew returns the agreement that matches the current members and definitions.
-func (j *Job) renew(ctx context.Context, a *Agreement, members []Member, now time.Time) (*Agreement, error) {
-	next, replace := a.settle(members, j.open, j.gate.self, j.name, j.definition, now)
+// nextAgreement returns the agreement that matches the current members and definitions.
+func (j *Job) nextAgreement(ctx context.Context, a *Agreement, members []Member, now time.Time) (*Agreement, error) {
+	next, replace := a.settle(members, j.mayStart, j.gate.self, j.name, j.definition, now)
 	if next != a {
 		next.Rules = j.basis()
 	}
@@ -263,29 +263,29 @@ func (j *Job) renew(ctx context.Context, a *Agreement, members []Member, now tim
 	}
 	lasting := replace && time.Since(j.unfit) >= unfitFor
 	j.mu.Unlock()
-	if !lasting || !first(members, j.open, j.self.ID) {
+	if !lasting || !isLeader(members, j.mayStart, j.self.ID) {
 		return next, nil
 	}
-	passed, err := j.passed(ctx, next)
+	passed, err := j.lastStartedTrigger(ctx, next)
 	if err != nil {
 		return nil, err
 	}
 	j.log.Info("bluegreen: the job has another definition from now on", "was", next.Definition, "is", j.definition)
 	next = next.redefined(j.definition, passed)
-	next, _ = next.settle(members, j.open, j.gate.self, j.name, j.definition, now)
+	next, _ = next.settle(members, j.mayStart, j.gate.self, j.name, j.definition, now)
 	return next, nil
 }
 
-// passed returns the newest trigger time that was started. It returns an error if a shard still
+// lastStartedTrigger returns the newest trigger time that was started. It returns an error if a shard still
 // runs, because a new definition may divide the work differently.
-func (j *Job) passed(ctx context.Context, a *Agreement) (passed time.Time, err error) {
+func (j *Job) lastStartedTrigger(ctx context.Context, a *Agreement) (passed time.Time, err error) {
 	for i := range a.Definition.Items {
-		it := j.item(i)
-		if err := j.read(ctx, it); err != nil {
+		it := j.shard(i)
+		if err := j.loadClaim(ctx, it); err != nil {
 			return passed, err
 		}
-		if c, still := it.seen(); c.Running && still < deadAfter {
-			return passed, fmt.Errorf("item %d still runs on %s, as %v; here the job has %v", i, c.Host, a.Definition, j.definition)
+		if c, still := it.lastClaim(); c.Running && still < deadAfter {
+			return passed, fmt.Errorf("shard %d still runs on %s, as %v; here the job has %v", i, c.Host, a.Definition, j.definition)
 		} else if c.Fire.After(passed) {
 			passed = c.Fire
 		}
@@ -301,11 +301,11 @@ func (j *Job) publish(ctx context.Context, a *Agreement, old string) error {
 	if err := j.shared.Publish(ctx, j.list, text, old); err != nil {
 		return err
 	}
-	j.learn(a)
+	j.storeAgreement(a)
 	return nil
 }
 
-func (j *Job) learn(a *Agreement) {
+func (j *Job) storeAgreement(a *Agreement) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.agreement == nil || j.agreement.Revision != a.Revision {
@@ -314,10 +314,10 @@ func (j *Job) learn(a *Agreement) {
 	j.agreement = a
 }
 
-// young reports whether the agreement has changed recently. It must then stay unchanged: two
+// isAgreementRecent reports whether the agreement has changed recently. It must then stay unchanged: two
 // processes that see different members would otherwise overwrite each other without end.
-func (j *Job) young() bool {
+func (j *Job) isAgreementRecent() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return time.Since(j.learned) < settleFor
+	return time.Since(j.learned) < minAgreementAge
 }
