@@ -1,7 +1,7 @@
-// Command release runs one release with many simulated processes and the built-in Nacos. It prints
-// the duration of each step, without the time for deployments:
+// Command release runs one release with many simulated processes. It prints the duration of each
+// step, without the time for deployments:
 //
-//	go run ./release -processes 18
+//	go run ./release -processes 18 [-nacos 127.0.0.1:8848]
 //
 // The processes are separate clients in this program. They call each other in memory, so that the
 // result contains mainly the waits of the release. The exit code is 1 if a request crossed or
@@ -22,7 +22,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 const (
@@ -47,22 +46,28 @@ func main() {
 	processes := flag.Int("processes", 18, "number of processes; a third of them is outside the channel")
 	events := flag.Bool("events", false, "print what control does")
 	abort := flag.Bool("abort", false, "close green and abort that, instead of a whole release")
+	address := flag.String("nacos", "", "`host:port` of a Nacos without access control (default: the built-in one)")
 	flag.Parse()
-	if err := measure(*processes, *events, *abort, os.Stdout); err != nil {
+	if err := measure(*address, *processes, *events, *abort, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
 		os.Exit(1)
 	}
 }
 
-func measure(processes int, events, abort bool, out io.Writer) (err error) {
+func measure(address string, processes int, events, abort bool, out io.Writer) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), deadline)
 	defer cancel()
-	f, err := startFleet(ctx, processes)
+	srv, err := openServer(ctx, address)
 	if err != nil {
 		return err
 	}
+	defer func() { err = errors.Join(err, srv.close()) }()
+	f, err := startCluster(ctx, srv, processes)
 	defer func() { err = errors.Join(err, f.close()) }()
-	n, err := nacos.Open(nacos.Config{Address: f.dev.Addr(), CacheDir: f.dir, LogDir: f.dir, Logger: quiet})
+	if err != nil {
+		return err
+	}
+	n, err := srv.open(srv.dir)
 	if err != nil {
 		return err
 	}
@@ -94,12 +99,12 @@ type timer struct {
 	out    io.Writer
 	events bool
 
-	mu      sync.Mutex
-	began   time.Time
-	last    time.Time // end of the previous step
-	settled time.Duration
-	waits   int
-	total   time.Duration // without deployments
+	mu    sync.Mutex
+	began time.Time
+	last  time.Time // end of the previous step
+	fixed time.Duration
+	waits int
+	total time.Duration // without deployments
 }
 
 // report prints an event if -events is set.
@@ -116,7 +121,7 @@ func (t *timer) event(e store.Event) {
 	defer t.mu.Unlock()
 	switch e := e.(type) {
 	case store.Settling:
-		t.settled += e.For
+		t.fixed += e.For
 	case store.Published:
 		t.waits++
 	}
@@ -136,11 +141,11 @@ func (t *timer) step(name string, counts bool) {
 	} else {
 		note = "  (not counted)"
 	}
-	fmt.Fprintf(t.out, "%-28s %7.1f s  publishes %2d  fixed waits %4.1f s%s\n", name, took.Seconds(), t.waits, t.settled.Seconds(), note)
-	t.last, t.waits, t.settled = time.Now(), 0, 0
+	fmt.Fprintf(t.out, "%-28s %7.1f s  publishes %2d  fixed waits %4.1f s%s\n", name, took.Seconds(), t.waits, t.fixed.Seconds(), note)
+	t.last, t.waits, t.fixed = time.Now(), 0, 0
 }
 
-func (t *timer) release(ctx context.Context, s *store.Store, f *fleet) error {
+func (t *timer) release(ctx context.Context, s *store.Store, f *cluster) error {
 	t.last = time.Now()
 	r := run.NewRunner(s, run.WithDeployer(f), run.WithObserver(func(c run.Change) {
 		if c.Input == run.Done {
@@ -181,7 +186,7 @@ func (t *timer) abort(ctx context.Context, s *store.Store) error {
 		return err
 	}
 	t.last = time.Now()
-	t.waits, t.settled = 0, 0
+	t.waits, t.fixed = 0, 0
 	_, err := s.Abort(ctx, channel, sdk.Blue, false)
 	t.step("abort blue", true)
 	return err

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -19,13 +18,10 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
-	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/pick"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
@@ -34,10 +30,9 @@ var services = []string{"order", "payment", "stock"}
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// fleet contains all processes.
-type fleet struct {
-	dev *devstack.Server
-	dir string
+// cluster contains all processes.
+type cluster struct {
+	*server
 
 	mu        sync.Mutex
 	byPort    map[uint64]*process
@@ -54,24 +49,17 @@ type fleet struct {
 
 // process simulates one process of a service, with separate clients.
 type process struct {
-	fleet  *fleet
-	id     sdk.Identity
-	next   *pick.Service // nil if it calls no service
-	client *sdk.Client
-	tracer *tracing.Tracer
-	naming naming_client.INamingClient
+	cluster *cluster
+	id      sdk.Identity
+	next    *pick.Service // nil if it calls no service
+	client  *sdk.Client
+	tracer  *tracing.Tracer
+	naming  naming_client.INamingClient
 }
 
-func startFleet(ctx context.Context, n int) (*fleet, error) {
-	dir, err := os.MkdirTemp("", "bluegreen-release-")
-	if err != nil {
-		return nil, err
-	}
-	dev, err := devstack.Start()
-	if err != nil {
-		return nil, err
-	}
-	f := &fleet{dev: dev, dir: dir, byPort: map[uint64]*process{}, stop: make(chan struct{})}
+// startCluster starts n processes. The caller closes the result, also after an error.
+func startCluster(ctx context.Context, s *server, n int) (*cluster, error) {
+	f := &cluster{server: s, byPort: map[uint64]*process{}, stop: make(chan struct{})}
 	var ids []sdk.Identity
 	for i := range n {
 		if i%3 == 2 {
@@ -87,7 +75,7 @@ func startFleet(ctx context.Context, n int) (*fleet, error) {
 // starters is the maximum number of processes that start at the same time.
 const starters = 8
 
-func (f *fleet) startAll(ctx context.Context, ids []sdk.Identity) error {
+func (f *cluster) startAll(ctx context.Context, ids []sdk.Identity) error {
 	errs, slots := make([]error, len(ids)), make(chan struct{}, starters)
 	var wg sync.WaitGroup
 	for i, id := range ids {
@@ -101,24 +89,24 @@ func (f *fleet) startAll(ctx context.Context, ids []sdk.Identity) error {
 	return errors.Join(errs...)
 }
 
-func (f *fleet) start(_ context.Context, id sdk.Identity) error {
+func (f *cluster) start(_ context.Context, id sdk.Identity) error {
 	f.mu.Lock()
 	f.ports++
 	port := f.ports
 	f.mu.Unlock()
 	dir := filepath.Join(f.dir, fmt.Sprint(port))
-	n, err := nacos.Open(nacos.Config{Address: f.dev.Addr(), CacheDir: dir, LogDir: dir, Logger: quiet})
+	n, err := f.open(dir)
 	if err != nil {
 		return err
 	}
-	p := &process{fleet: f, id: id}
-	if p.client, err = sdk.NewClient(id, rulestest.SourceOf(f.dev), sdk.WithReporter(n.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(quiet)); err != nil {
+	p := &process{cluster: f, id: id}
+	if p.client, err = sdk.NewClient(id, f.rules, sdk.WithReporter(n.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(quiet)); err != nil {
 		return err
 	}
 	p.client.OnShutdown(sdk.StopClients, "rules", n.Close)
 	p.tracer = tracing.New(p.client)
 	cfg := constant.ClientConfig{TimeoutMs: 5000, NotLoadCacheAtStart: true, UpdateCacheWhenEmpty: true, CacheDir: dir, LogDir: dir, LogLevel: "error"}
-	servers := []constant.ServerConfig{f.dev.ServerConfig()}
+	servers := []constant.ServerConfig{f.config}
 	if p.naming, err = clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &cfg, ServerConfigs: servers}); err != nil {
 		return err
 	}
@@ -128,13 +116,13 @@ func (f *fleet) start(_ context.Context, id sdk.Identity) error {
 	f.mu.Unlock()
 	decorated := registry.Decorate(p.naming, p.client)
 	if id.Service != "gateway" {
-		instance := vo.RegisterInstanceParam{ServiceName: id.Service, Ip: "127.0.0.1", Port: port}
+		instance := vo.RegisterInstanceParam{ServiceName: id.Service, GroupName: f.group, Ip: "127.0.0.1", Port: port}
 		if decorated, err = registry.Follow(p.client, p.naming, []vo.RegisterInstanceParam{instance}, registry.WithServers(servers, cfg)); err != nil {
 			return err
 		}
 	}
 	if next := p.calls(); next != "" {
-		p.next, err = pick.Open(p.tracer, decorated, "", next)
+		p.next, err = pick.Open(p.tracer, decorated, f.group, next)
 	}
 	return err
 }
@@ -153,7 +141,7 @@ func (p *process) calls() string {
 }
 
 // ready waits until all processes have sent reports and converged.
-func (f *fleet) ready(ctx context.Context, s *store.Store) error {
+func (f *cluster) ready(ctx context.Context, s *store.Store) error {
 	for {
 		reports, err := s.Agents(ctx)
 		if err == nil && len(reports) == len(f.processes) {
@@ -169,7 +157,7 @@ func (f *fleet) ready(ctx context.Context, s *store.Store) error {
 }
 
 // load sends requests from each gateway until close.
-func (f *fleet) load(ctx context.Context) {
+func (f *cluster) load(ctx context.Context) {
 	for _, p := range f.processes {
 		if p.id.Service != "gateway" {
 			continue
@@ -187,7 +175,7 @@ func (f *fleet) load(ctx context.Context) {
 	}
 }
 
-func (f *fleet) request(ctx context.Context, from *process) {
+func (f *cluster) request(ctx context.Context, from *process) {
 	ctx, trail := from.tracer.Start(ctx, nil)
 	if trail.Open(from.client.Activity()) {
 		defer trail.Close()
@@ -221,9 +209,9 @@ func (p *process) call(ctx context.Context, seen *[]sdk.Color) error {
 	if err != nil {
 		return err
 	}
-	p.fleet.mu.Lock()
-	to := p.fleet.byPort[i.Port]
-	p.fleet.mu.Unlock()
+	p.cluster.mu.Lock()
+	to := p.cluster.byPort[i.Port]
+	p.cluster.mu.Unlock()
 	if to == nil {
 		return fmt.Errorf("no process listens on port %d", i.Port)
 	}
@@ -238,7 +226,7 @@ func (p *process) call(ctx context.Context, seen *[]sdk.Color) error {
 }
 
 // Deploy implements [run.Deployer]. It replaces the processes of a colour.
-func (f *fleet) Deploy(ctx context.Context, d run.Deployment) error {
+func (f *cluster) Deploy(ctx context.Context, d run.Deployment) error {
 	f.mu.Lock()
 	var old, rest []*process
 	for _, p := range f.processes {
@@ -268,7 +256,7 @@ func (p *process) close() error {
 	return err
 }
 
-func (f *fleet) close() error {
+func (f *cluster) close() error {
 	close(f.stop)
 	f.loads.Wait()
 	var wg sync.WaitGroup
@@ -277,11 +265,11 @@ func (f *fleet) close() error {
 		wg.Go(func() { errs[i] = p.close() })
 	}
 	wg.Wait()
-	return errors.Join(errors.Join(errs...), f.dev.Close(), os.RemoveAll(f.dir))
+	return errors.Join(errs...)
 }
 
 // verdict returns an error if a request has crossed or failed.
-func (f *fleet) verdict(out io.Writer) error {
+func (f *cluster) verdict(out io.Writer) error {
 	fmt.Fprintf(out, "%d requests, %d on both colours, %d failed\n", f.requests.Load(), f.crossed.Load(), f.failed.Load())
 	if f.crossed.Load()+f.failed.Load() > 0 {
 		return errors.New("a release must not be seen by requests")

@@ -1,0 +1,140 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/jitter"
+	"github.com/bluegreen-go/bluegreen/internal/test/regload"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// fakeRegistry records the times of writes.
+type fakeRegistry struct {
+	naming_client.INamingClient
+
+	mu               sync.Mutex
+	began            time.Time
+	instances        map[string]map[uint64]model.Instance // by service and port
+	records, reports []time.Duration
+}
+
+func (r *fakeRegistry) ServerHealthy() bool { return true }
+
+func (r *fakeRegistry) DeregisterInstance(vo.DeregisterInstanceParam) (bool, error) { return true, nil }
+
+func (r *fakeRegistry) RegisterInstance(p vo.RegisterInstanceParam) (bool, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.instances[p.ServiceName][p.Port] = model.Instance{Ip: p.Ip, Port: p.Port, Weight: p.Weight, Enable: p.Enable, Healthy: true, Metadata: p.Metadata}
+	r.records = append(r.records, time.Since(r.began))
+	return true, nil
+}
+
+func (r *fakeRegistry) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.Instance, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	all := slices.Collect(maps.Values(r.instances[p.ServiceName]))
+	return slices.DeleteFunc(all, func(i model.Instance) bool { return !i.Enable }), nil // like Nacos
+}
+
+func (r *fakeRegistry) GetService(p vo.GetServiceParam) (model.Service, error) {
+	return model.Service{Name: p.ServiceName}, nil
+}
+
+// take returns the writes since its last call.
+func (r *fakeRegistry) take() (records, reports []time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	records, reports, r.records, r.reports = r.records, r.reports, nil, nil
+	return records, reports
+}
+
+type countingReporter struct {
+	sdk.Reporter
+
+	registry *fakeRegistry
+}
+
+func (c countingReporter) Report(ctx context.Context, r sdk.Report) error {
+	c.registry.mu.Lock()
+	c.registry.reports = append(c.registry.reports, time.Since(c.registry.began))
+	c.registry.mu.Unlock()
+	return c.Reporter.Report(ctx, r)
+}
+
+// simulate starts n processes of 50 services. Their registry writes have seeded delays.
+func simulate(t *testing.T, memory *store.Memory, n int) *fakeRegistry {
+	r := &fakeRegistry{began: time.Now(), instances: map[string]map[uint64]model.Instance{}}
+	const count = 50
+	for i := range count {
+		r.instances[fmt.Sprint("service-", i)] = map[uint64]model.Instance{}
+	}
+	for i := range n {
+		id := sdk.Identity{Service: fmt.Sprint("service-", i%count), Color: sdk.Colors[i/count%2], Boot: fmt.Sprint(i)}
+		source := struct{ sdk.Source }{memory} // read-only, so that the cleanup writes no goodbyes
+		c, err := sdk.NewClient(id, source, sdk.WithLogger(quiet), sdk.WithLastGoodFile(""), sdk.WithReporter(countingReporter{memory.Reporter(), r}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = c.Shutdown(context.Background()) })
+		part := rand.New(rand.NewPCG(1, uint64(i))).Float64()
+		naming := registry.Decorate(r, c, registry.WithJitter(func(limit time.Duration) time.Duration { return time.Duration(part * float64(limit)) }))
+		if _, err := naming.RegisterInstance(vo.RegisterInstanceParam{ServiceName: id.Service, Ip: "127.0.0.1", Port: uint64(i + 1), Weight: 1, Enable: true}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return r
+}
+
+// With default settings, control chooses a delay that keeps the writes of instance records within
+// the budget. The first activation is exempt: all processes set their first weights together.
+func TestWriteBudgetOf2000Processes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const processes = 2000
+		ctx, memory := t.Context(), store.NewMemory()
+		r, s := simulate(t, memory, processes), store.New(memory)
+		if _, err := s.Create(ctx, channel, slices.Sorted(maps.Keys(r.instances))); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(20 * time.Second) // all processes report
+		r.take()
+		step := func(name string, budget int) func(any, error) {
+			return func(_ any, err error) {
+				t.Helper()
+				if err != nil {
+					t.Fatalf("%s: %v", name, err)
+				}
+				records, reports := r.take()
+				peak := regload.Peak(records, time.Second)
+				t.Logf("%s: %d records, at most %d in 1 s; %d reports, at most %d in 1 s", name, len(records), peak, len(reports), regload.Peak(reports, time.Second))
+				if len(records) < processes/2 || peak > budget {
+					t.Errorf("%s: got %d writes and %d in 1 s, want at least %d and at most %d in 1 s", name, len(records), peak, processes/2, budget)
+				}
+			}
+		}
+		step("first activation", processes)(s.Activate(ctx, channel, sdk.Release{ID: "r1", Stable: sdk.Green}))
+		step("share 3:1", jitter.WritesPerSecond)(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 3, Green: 1}))
+		step("share 1:3", jitter.WritesPerSecond)(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 1, Green: 3}))
+		if soak.On() {
+			step("close", jitter.WritesPerSecond)(s.Close(ctx, channel, sdk.Blue))
+			step("open", jitter.WritesPerSecond)(s.Open(ctx, channel, sdk.Blue))
+			step("share 1:9", jitter.WritesPerSecond)(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 1, Green: 9}))
+			step("finish", jitter.WritesPerSecond)(s.Finish(ctx, channel))
+		}
+	})
+}
