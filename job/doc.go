@@ -1,6 +1,6 @@
 // Package job runs timed jobs that follow the rules of a release.
 //
-// A job is divided into shards (type [Item]). At each trigger time, every shard runs once, on one
+// A job is divided into shards (type [Shard]). At each trigger time, every shard runs once, on one
 // process of a colour at stage full. [Assign] distributes the shards over these processes, and a
 // claim that is written by compare-and-set ensures that only one process runs a shard.
 //

@@ -16,10 +16,10 @@ import (
 // Func runs a shard. It must return when its context ends; [context.Cause] gives the reason. The
 // function runs inside a new request: the calls and messages that it sends carry the request's
 // decisions and trace.
-type Func func(ctx context.Context, item Item) error
+type Func func(ctx context.Context, shard Shard) error
 
-// Item is one run of one shard of a job.
-type Item struct {
+// Shard is one run of one shard of a job.
+type Shard struct {
 	Job       string
 	Number    int       // from 0 to Total-1
 	Total     int       // number of shards of the job

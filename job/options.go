@@ -22,7 +22,7 @@ type Option interface{ apply(config) config }
 type config struct {
 	coordinator Coordinator
 	parameters  []string
-	attributes  func(Item) sdk.Attributes
+	attributes  func(Shard) sdk.Attributes
 	timeout     time.Duration
 	drainLimit  time.Duration
 	deadline    time.Duration
@@ -49,7 +49,7 @@ func WithCoordinator(c Coordinator) Option {
 	})
 }
 
-// WithParameters sets [Item].Parameter for the shards 0, 1, and so on.
+// WithParameters sets [Shard].Parameter for the shards 0, 1, and so on.
 func WithParameters(parameters ...string) Option {
 	return option(func(cfg config) config {
 		cfg.parameters = parameters
@@ -59,7 +59,7 @@ func WithParameters(parameters ...string) Option {
 
 // WithAttributes sets the attributes that decide the colour of the calls that a shard makes: those
 // that entry rules and channel keys refer to. The attributes are not sent with the calls.
-func WithAttributes(attributes func(Item) sdk.Attributes) Option {
+func WithAttributes(attributes func(Shard) sdk.Attributes) Option {
 	return option(func(cfg config) config {
 		cfg.attributes = attributes
 		return cfg

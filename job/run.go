@@ -243,7 +243,7 @@ func (j *Job) execute(it *shardState, r *shardRun) {
 		defer close(lease)
 		j.renewClaim(leased, it, r, cancel)
 	}()
-	one := Item{
+	one := Shard{
 		Job: j.name, Number: it.number, Total: j.definition.Items, Fire: r.claim.fired(r.claim.Lane).Local(), Token: r.claim.Token,
 		Color: j.self.Color, Cause: r.cause,
 	}

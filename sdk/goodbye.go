@@ -79,8 +79,8 @@ func SaidGoodbye(ctx context.Context, load func(ctx context.Context, dataID stri
 	return found, errors.Join(errs...)
 }
 
-// notebook is a source that processes can write to, such as sdk/nacos.Nacos.
-type notebook interface {
+// publisher is a source that processes can write to, such as sdk/nacos.Nacos.
+type publisher interface {
 	Load(ctx context.Context, dataID string) (string, error)
 	Publish(ctx context.Context, dataID, content, old string) error
 }
@@ -89,7 +89,7 @@ type notebook interface {
 // failure does not fail the shutdown: without the note, an operator must confirm that the process
 // is dead.
 func (c *Client) recordGoodbye(ctx context.Context) {
-	notes, ok := c.source.(notebook)
+	notes, ok := c.source.(publisher)
 	if !ok || c.cfg.reporter == nil || !slices.ContainsFunc(c.Rules().Channels(), (*Channel).IsActive) {
 		return
 	}
@@ -101,7 +101,7 @@ func (c *Client) recordGoodbye(ctx context.Context) {
 	}
 }
 
-func publishGoodbye(ctx context.Context, notes notebook, boot string) error {
+func publishGoodbye(ctx context.Context, notes publisher, boot string) error {
 	publish := notes.Publish
 	if n, ok := notes.(interface {
 		Swap(ctx context.Context, dataID, content, old string) error

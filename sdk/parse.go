@@ -46,14 +46,7 @@ type FieldError struct {
 
 // Error returns the message with line and field.
 func (e *FieldError) Error() string {
-	text := e.Err.Error()
-	if e.Field != "" {
-		text = e.Field + ": " + text
-	}
-	if e.Line > 0 {
-		text = fmt.Sprintf("line %d: %s", e.Line, text)
-	}
-	return text
+	return (*fields.Problem)(e).Error()
 }
 
 // Unwrap returns the cause.

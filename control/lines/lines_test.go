@@ -382,7 +382,7 @@ func TestUnreadableReports(t *testing.T) {
 		w.start("b1")
 		w.replaced()
 		w.memory.SetError(errors.New("away"))
-		if _, err := New(w.lines.store.With(store.WithPatience(0))).Retire(t.Context(), "spark", "a", time.Hour, Over{}); err == nil || !strings.Contains(err.Error(), "away") {
+		if _, err := New(w.lines.store.With(store.WithRetryTimeout(0))).Retire(t.Context(), "spark", "a", time.Hour, Over{}); err == nil || !strings.Contains(err.Error(), "away") {
 			t.Errorf("retired without a look at processes: %v", err)
 		}
 		w.memory.SetError(nil)

@@ -161,7 +161,7 @@ func (l *batchSearch) checkCertified(present []*fleet.Member) {
 	for i, m := range present {
 		reports[i] = m.Report
 	}
-	l.holds = Judge(l.cert, l.doc.Channel, reports)
+	l.holds = RevocationReasons(l.cert, l.doc.Channel, reports)
 	if slices.ContainsFunc(l.holds, func(h Hold) bool { return h.Kind == Started }) {
 		l.final = fmt.Errorf("channel %s: %s: %w: %s", l.doc.Name, l.cert.Color, ErrRevoked, summarizeBlockers(l.holds))
 	}

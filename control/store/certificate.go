@@ -147,7 +147,7 @@ func (s *Store) checkCertificate(ctx context.Context, doc Doc, color sdk.Color, 
 		return nil, err // the colour was in since then: the certificate is outdated
 	}
 	if c.Revoked == nil {
-		why := Judge(c, doc.Channel, reports)
+		why := RevocationReasons(c, doc.Channel, reports)
 		if len(why) == 0 {
 			return c, nil
 		}
@@ -191,10 +191,10 @@ func (s *Store) wasInSince(ctx context.Context, doc Doc, c *Certificate) (bool, 
 	return c.Revision > doc.Revision, nil
 }
 
-// Judge returns the reasons to revoke a certificate: processes of the colour that have started
+// RevocationReasons returns the reasons to revoke a certificate: processes of the colour that have started
 // work since, have work in flight, or run consumer groups or jobs again. A process that was
-// restarted must not have started any work. Judge is pure and does not use a clock.
-func Judge(c *Certificate, ch *sdk.Channel, reports []sdk.Report) []Hold {
+// restarted must not have started any work. RevocationReasons is pure and does not use a clock.
+func RevocationReasons(c *Certificate, ch *sdk.Channel, reports []sdk.Report) []Hold {
 	before := map[string]certificate.Counts{}
 	for _, e := range c.Roster {
 		was := certificate.Counts{Requests: e.Starts, Work: map[string]int64{}}

@@ -98,7 +98,7 @@ func TestRepair(t *testing.T) {
 	}
 }
 
-func TestJudge(t *testing.T) {
+func TestRevocationReasons(t *testing.T) {
 	ch := channel(share(0, 1), stages(sdk.Out, sdk.Full))
 	cert := &Certificate{Channel: "checkout", Color: sdk.Blue, Roster: []Evidence{{Boot: "a", Starts: 5}}}
 	count := func(boot string, color sdk.Color, starts, inFlight int64) sdk.Report {
@@ -133,7 +133,7 @@ func TestJudge(t *testing.T) {
 	}
 	for _, tt := range tests {
 		var got HoldKind
-		if why := Judge(cert, ch, []sdk.Report{tt.rep}); len(why) > 0 {
+		if why := RevocationReasons(cert, ch, []sdk.Report{tt.rep}); len(why) > 0 {
 			got = why[0].Kind
 		}
 		if got != tt.want {

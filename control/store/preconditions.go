@@ -18,11 +18,7 @@ func (r *operation) refuseUncoloured() error {
 		return nil
 	}
 	text := "processes without a colour cannot be drained: " + summarizeBlockers(holds)
-	if !r.cfg.allowNeutral {
-		return refuse(Order, r.doc.Channel, "%s", text)
-	}
-	r.emit(Warned{r.doc.Name, text})
-	return nil
+	return r.refuseUnless(r.cfg.allowNeutral, Order, text)
 }
 
 // refuseSharedInterfaces returns an error if one interface is provided by a service of this channel
@@ -39,11 +35,7 @@ func (r *operation) refuseSharedInterfaces(ctx context.Context) error {
 		return nil
 	}
 	text := "services of two active channels would stand behind one interface: " + strings.Join(found, "; ")
-	if !r.cfg.force {
-		return refuse(S3, r.doc.Channel, "%s", text)
-	}
-	r.emit(Warned{r.doc.Name, text})
-	return nil
+	return r.refuseUnless(r.cfg.force, S3, text)
 }
 
 // refuseMixedVersions returns an error if processes of a service report different versions: after
@@ -55,8 +47,13 @@ func (r *operation) refuseMixedVersions() error {
 		return nil
 	}
 	text := "different versions run side by side: " + strings.Join(mixed, "; ")
-	if !r.cfg.allowMixedVersions {
-		return refuse(Order, r.doc.Channel, "%s", text)
+	return r.refuseUnless(r.cfg.allowMixedVersions, Order, text)
+}
+
+// refuseUnless returns the text as an error, or emits it as a warning if the operator allows it.
+func (r *operation) refuseUnless(allowed bool, rule Rule, text string) error {
+	if !allowed {
+		return refuse(rule, r.doc.Channel, "%s", text)
 	}
 	r.emit(Warned{r.doc.Name, text})
 	return nil

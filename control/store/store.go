@@ -109,11 +109,11 @@ func WithLinger(d time.Duration) Option { return optionFunc(func(c *config) { c.
 // 30 s.
 func WithAbortLimit(d time.Duration) Option { return optionFunc(func(c *config) { c.abort = d }) }
 
-// WithPatience sets how long the store retries a read or a publish when the backend does not
+// WithRetryTimeout sets how long the store retries a read or a publish when the backend does not
 // respond. The default is 30 s. A cluster that elects a leader, or a client that switches to
 // another server, is available again within seconds. The store does not retry if the backend has
 // never responded to it, or if the backend refuses the request.
-func WithPatience(d time.Duration) Option { return optionFunc(func(c *config) { c.retryFor = d }) }
+func WithRetryTimeout(d time.Duration) Option { return optionFunc(func(c *config) { c.retryFor = d }) }
 
 // WithTimeout limits each wait. The default is 2 minutes.
 func WithTimeout(d time.Duration) Option { return optionFunc(func(c *config) { c.timeout = d }) }

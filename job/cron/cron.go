@@ -35,7 +35,7 @@ type App interface {
 // Add returns an error if an argument is invalid. The processes coordinate the job through Nacos,
 // so the first run waits until the address of Nacos is known.
 func Add(app App, name, schedule string, run func(ctx context.Context, fire time.Time) error, opts ...job.Option) error {
-	f := func(ctx context.Context, item job.Item) error { return run(ctx, item.Fire) }
+	f := func(ctx context.Context, item job.Shard) error { return run(ctx, item.Fire) }
 	if run == nil {
 		f = nil
 	}

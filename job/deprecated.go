@@ -1,0 +1,4 @@
+package job
+
+// Item is the former name of [Shard].
+type Item = Shard
