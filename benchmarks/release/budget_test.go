@@ -103,9 +103,12 @@ func simulate(t *testing.T, memory *store.Memory, n int) *fakeRegistry {
 
 // With default settings, control chooses a delay that keeps the writes of instance records within
 // the budget. The first activation is exempt: all processes set their first weights together.
-func TestWriteBudgetOf2000Processes(t *testing.T) {
+func TestWriteBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const processes = 2000
+		processes := 300
+		if soak.On() {
+			processes = 2000
+		}
 		ctx, memory := t.Context(), store.NewMemory()
 		r, s := simulate(t, memory, processes), store.New(memory)
 		if _, err := s.Create(ctx, channel, slices.Sorted(maps.Keys(r.instances))); err != nil {
