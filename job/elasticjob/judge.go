@@ -25,6 +25,7 @@ type history struct {
 	quiet    sdk.PerColor[time.Time] // since when nothing runs and nothing can start
 	starts   sdk.PerColor[int64]
 	unspread time.Time // since when items have been assigned to disabled servers
+	enabled  time.Time // when a server was enabled; zero once its shards have been checked
 }
 
 // cutRun is a run that lost the session of its instance. It is unknown whether the run continued.
@@ -45,7 +46,7 @@ func judge(cfg *Config, at time.Time, s *snapshot, wants sdk.PerColor[want], bef
 	}
 	r.remember(open)
 	j := judgement{Writes: writes}
-	if r.needsResharding(writes) {
+	if missed := r.missedEnabling(writes); missed || r.needsResharding(writes) {
 		j.Writes = append(j.Writes, write{do: reshard})
 	}
 	strangers := r.uncoloured()

@@ -266,3 +266,33 @@ func TestEnabledServerGetsItems(t *testing.T) {
 		}
 	}
 }
+
+// TestEnabledDuringResharding covers a leader that has read the servers just before one is enabled.
+func TestEnabledDuringResharding(t *testing.T) {
+	cfg := testConfig(t)
+	for name, tt := range map[string]struct {
+		owner string // of shard 0 after the resharding
+		want  int
+	}{
+		"the leader has missed the server": {green1, 1},
+		"the leader has seen the server":   {blue1, 0},
+	} {
+		s := drainedJob()
+		s.Resharding = true
+		j, past := judge(cfg, start, s, everyoneIn, history{})
+		if !enablesServer(j.Writes) {
+			t.Fatalf("%s: writes %v, want blue to be enabled", name, j.Writes)
+		}
+		var writes []write
+		for i := range 5 {
+			s := drainedJob()
+			s.Servers[blue1], s.Records, s.Resharding = server{statusEnabled, 4, 10, 31}, nil, i < 2
+			s.Items[0] = item{Owner: tt.owner + "@-@7", Changes: 7}
+			j, past = judge(cfg, start.Add(time.Duration(i)*askAfter), s, everyoneIn, past)
+			writes = append(writes, j.Writes...)
+		}
+		if want := slices.Repeat([]write{{do: reshard}}, tt.want); !slices.Equal(writes, want) {
+			t.Errorf("%s: writes %v, want %v", name, writes, want)
+		}
+	}
+}

@@ -174,5 +174,40 @@ func (r *review) needsResharding(writes []write) bool {
 	if !r.next.unspread.IsZero() && r.at.Sub(r.next.unspread) >= askAfter {
 		return true
 	}
-	return r.mayReshard() && slices.ContainsFunc(writes, func(w write) bool { return w.do == enable })
+	return r.mayReshard() && enablesServer(writes)
+}
+
+func enablesServer(writes []write) bool {
+	return slices.ContainsFunc(writes, func(w write) bool { return w.do == enable })
+}
+
+// missedEnabling reports whether the resharding after an enabling has left out an instance. The
+// leader reads the servers first and deletes the request last, so it misses a server that is enabled
+// in between. missedEnabling checks once for each enabling, because a job may have fewer shards than
+// instances.
+func (r *review) missedEnabling(writes []write) bool {
+	switch {
+	case enablesServer(writes):
+		r.next.enabled = r.at
+	case r.before.enabled.IsZero():
+	case r.at.Sub(r.before.enabled) < askAfter || !r.mayReshard():
+		r.next.enabled = r.before.enabled
+	default:
+		return r.hasIdleInstance()
+	}
+	return false
+}
+
+// hasIdleInstance reports whether an instance on an enabled server has no shard.
+func (r *review) hasIdleInstance() bool {
+	idle := maps.Clone(r.s.Instances)
+	for _, i := range r.s.Items {
+		delete(idle, i.Owner)
+	}
+	for id := range idle {
+		if ip, ok := r.s.address(id); ok && !r.s.Servers[ip].disabled() {
+			return true
+		}
+	}
+	return false
 }
