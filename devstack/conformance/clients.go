@@ -70,7 +70,7 @@ func (s *suite) param(t testing.TB, namespace string) vo.NacosClientParam {
 	}
 }
 
-func (s *suite) namingClient(t testing.TB, namespace string) naming_client.INamingClient {
+func (s *suite) namingClient(t testing.TB, namespace string) connected {
 	t.Helper()
 	c, err := clients.NewNamingClient(s.param(t, namespace))
 	if err != nil {

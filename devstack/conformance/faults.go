@@ -72,7 +72,7 @@ func (s *suite) updateWhileCut(t *testing.T) {
 	in.weight = 9
 	s.Cut(t, func() {
 		s.waitAdmin(t, svc)
-		if ok, err := owner.UpdateInstance(vo.UpdateInstanceParam(in.param(svc))); ok || err == nil {
+		if ok, err := owner.INamingClient.UpdateInstance(vo.UpdateInstanceParam(in.param(svc))); ok || err == nil {
 			t.Errorf("update without a connection: got %v, %v, want an error", ok, err)
 		}
 	})
