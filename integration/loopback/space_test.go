@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 // short is longer than the delay of a packet, even on a busy machine.
@@ -54,7 +55,7 @@ type peer struct {
 
 func dial(t *testing.T, line *loopback.Line, port string) peer {
 	t.Helper()
-	c, err := net.DialTimeout("tcp", net.JoinHostPort(line.Addr(), port), 10*time.Second)
+	c, err := net.DialTimeout("tcp", net.JoinHostPort(line.Addr(), port), eventually.Limit)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +90,7 @@ func TestLinesOfASpaceAreCutOneByOne(t *testing.T) {
 	held, other := dial(t, lines[0], port), dial(t, lines[1], port)
 	works := func(p peer) {
 		t.Helper()
-		if err := p.says(10 * time.Second); err != nil {
+		if err := p.says(eventually.Limit); err != nil {
 			t.Fatalf("echo: %v", err)
 		}
 	}
@@ -104,17 +105,17 @@ func TestLinesOfASpaceAreCutOneByOne(t *testing.T) {
 	}
 	works(other)
 	do(t, lines[0].Resume)
-	_ = held.SetDeadline(time.Now().Add(10 * time.Second))
+	_ = held.SetDeadline(time.Now().Add(eventually.Limit))
 	if _, err := io.ReadFull(held, make([]byte, 1)); err != nil {
 		t.Errorf("after the black hole: %v, want what was sent in it", err)
 	}
 	works(held)
 
 	do(t, lines[0].Cut)
-	if err := held.says(10 * time.Second); !errors.Is(err, syscall.ECONNRESET) {
+	if err := held.says(eventually.Limit); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("on a cut line: %v, want a reset", err)
 	}
-	if c, err := net.DialTimeout("tcp", net.JoinHostPort(lines[0].Addr(), port), 10*time.Second); !errors.Is(err, syscall.ECONNREFUSED) {
+	if c, err := net.DialTimeout("tcp", net.JoinHostPort(lines[0].Addr(), port), eventually.Limit); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("dial on a cut line: %v, %v, want it refused", c, err)
 	}
 	works(other)

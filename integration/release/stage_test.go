@@ -80,7 +80,7 @@ func (s *stage) openStore(t *testing.T) {
 	n := rulestest.Open(t, s.server.Addr(), rulesGroup)
 	s.store = store.New(n, store.WithAuthor("release test"), store.WithReplicas(map[string]int{service: perColor}),
 		store.WithPoll(250*time.Millisecond), store.WithSettle(time.Second), store.WithQuiet(2*time.Second),
-		store.WithTimeout(time.Minute), store.WithObserver(s.on(t)))
+		store.WithTimeout(eventually.Limit), store.WithObserver(s.on(t)))
 	if _, err := s.store.Create(t.Context(), channel, []string{service}); err != nil {
 		t.Fatal(err)
 	}

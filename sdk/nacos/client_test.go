@@ -49,7 +49,7 @@ func startClient(t testing.TB, cfg Config, opts ...sdk.Option) *sdk.Client {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		defer cancel()
 		if err := c.Shutdown(ctx); err != nil {
 			t.Errorf("shutdown: %v", err)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 func TestMain(m *testing.M) {
@@ -45,7 +47,7 @@ func start(t *testing.T, kind string) *Process {
 
 func deadline(t *testing.T) context.Context {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 	t.Cleanup(cancel)
 	return ctx
 }

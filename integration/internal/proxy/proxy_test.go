@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -68,7 +70,7 @@ func talk(c net.Conn, patience time.Duration) error {
 
 func TestForwards(t *testing.T) {
 	c := dial(t, proxied(t))
-	if err := talk(c, 5*time.Second); err != nil {
+	if err := talk(c, eventually.Limit); err != nil {
 		t.Fatalf("talk = %v, want an echo", err)
 	}
 }
@@ -90,21 +92,21 @@ func TestHalfClosePasses(t *testing.T) {
 func TestCutResetsOldAndNewConnections(t *testing.T) {
 	p := proxied(t)
 	old := dial(t, p)
-	if err := talk(old, 5*time.Second); err != nil {
+	if err := talk(old, eventually.Limit); err != nil {
 		t.Fatal(err)
 	}
 	p.Cut()
-	if err := talk(old, 5*time.Second); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+	if err := talk(old, eventually.Limit); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("old connection: %v, want it ended", err)
 	}
 	if c, err := net.Dial("tcp", p.Addr(0)); err == nil {
-		if err := talk(c, 5*time.Second); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		if err := talk(c, eventually.Limit); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("new connection: %v, want it ended", err)
 		}
 		c.Close()
 	}
 	p.Resume()
-	if err := talk(dial(t, p), 5*time.Second); err != nil {
+	if err := talk(dial(t, p), eventually.Limit); err != nil {
 		t.Errorf("after Resume: %v, want an echo", err)
 	}
 }
@@ -112,7 +114,7 @@ func TestCutResetsOldAndNewConnections(t *testing.T) {
 func TestBlackholeHoldsAndResumeDelivers(t *testing.T) {
 	p := proxied(t)
 	c := dial(t, p)
-	if err := talk(c, 5*time.Second); err != nil {
+	if err := talk(c, eventually.Limit); err != nil {
 		t.Fatal(err)
 	}
 	p.Blackhole()
@@ -120,7 +122,7 @@ func TestBlackholeHoldsAndResumeDelivers(t *testing.T) {
 		t.Fatalf("in the hole: %v, want silence", err)
 	}
 	p.Resume()
-	_ = c.SetReadDeadline(time.Now().Add(5 * time.Second))
+	_ = c.SetReadDeadline(time.Now().Add(eventually.Limit))
 	if _, err := io.ReadFull(c, make([]byte, 4)); err != nil {
 		t.Errorf("after Resume: %v, want what was held", err)
 	}

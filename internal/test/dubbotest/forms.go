@@ -21,6 +21,8 @@ import (
 
 	hessian "github.com/apache/dubbo-go-hessian2"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
@@ -210,7 +212,7 @@ func (n *node) async(ctx context.Context, iface, arg string) (string, error) {
 			return "", r.Cause
 		}
 		return replyOf(r)
-	case <-time.After(10 * time.Second):
+	case <-time.After(eventually.Limit):
 		return "", errors.New("no reply to an asynchronous call")
 	}
 }
