@@ -136,10 +136,10 @@ func (n *Node) launch(ctx context.Context, c *Cluster, device string) error {
 	}
 	defer childIn.Close()
 	n.stdin = in
-	args := []string{
-		"-Xmx96m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.net.preferIPv4Stack=true",
-		"-Delasticjob.preferred.network.interface=" + device, "-Delasticjob.preferred.network.ip=" + n.IP,
-	}
+	args := javabundle.Flags(
+		"-Xmx96m",
+		"-Delasticjob.preferred.network.interface="+device, "-Delasticjob.preferred.network.ip="+n.IP,
+	)
 	for name, value := range map[string]string{
 		"zookeeper": c.ZooKeeper, "namespace": c.Namespace, "digest": c.Digest, "jobs": c.Jobs, "dir": c.dir,
 		"session": fmt.Sprint(c.Session.Milliseconds()),

@@ -163,15 +163,14 @@ func (c *Caller) launch(ctx context.Context, files *javabundle.Resolved) error {
 }
 
 func (c *Caller) javaArgs(classes string, files *javabundle.Resolved) []string {
-	args := []string{
-		"-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-		"-Djava.net.preferIPv4Stack=true",
-		"-Duser.home=" + c.dir,
-		"-Djava.io.tmpdir=" + c.dir,
-		"-DJM.LOG.PATH=" + filepath.Join(c.dir, "logs"),
-		"-DJM.SNAPSHOT.PATH=" + c.dir,
-		"-Ddubbo.application.service-discovery.migration=" + migration[c.cfg.Mode],
-	}
+	args := javabundle.Flags(
+		"-Xmx192m",
+		"-Duser.home="+c.dir,
+		"-Djava.io.tmpdir="+c.dir,
+		"-DJM.LOG.PATH="+filepath.Join(c.dir, "logs"),
+		"-DJM.SNAPSHOT.PATH="+c.dir,
+		"-Ddubbo.application.service-discovery.migration="+migration[c.cfg.Mode],
+	)
 	for name, value := range map[string]string{
 		"registry": c.cfg.Registry, "group": c.cfg.Group, "interface": c.cfg.Interface, "application": c.cfg.Application, "mode": c.cfg.Mode,
 		"request": c.cfg.Request, "loadbalance": c.cfg.LoadBalance,

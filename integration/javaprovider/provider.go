@@ -162,14 +162,13 @@ func (p *Provider) launch(ctx context.Context, files *javabundle.Resolved) error
 }
 
 func (p *Provider) args(classes string, files *javabundle.Resolved) []string {
-	args := []string{
-		"-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-		"-Djava.net.preferIPv4Stack=true",
-		"-Duser.home=" + p.dir,
-		"-Djava.io.tmpdir=" + p.dir,
-		"-DJM.LOG.PATH=" + filepath.Join(p.dir, "logs"),
-		"-DJM.SNAPSHOT.PATH=" + p.dir,
-	}
+	args := javabundle.Flags(
+		"-Xmx192m",
+		"-Duser.home="+p.dir,
+		"-Djava.io.tmpdir="+p.dir,
+		"-DJM.LOG.PATH="+filepath.Join(p.dir, "logs"),
+		"-DJM.SNAPSHOT.PATH="+p.dir,
+	)
 	metadata := ""
 	if p.Cfg.RemoteMetadata {
 		metadata = "remote"

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 	"github.com/bluegreen-go/bluegreen/integration/internal/ports"
 )
 
@@ -78,18 +79,16 @@ func newSecret() string {
 
 func (s *Server) javaArgs() []string {
 	conf := filepath.Join(s.home, "conf")
-	args := []string{
-		"-Xms128m", fmt.Sprintf("-Xmx%dm", s.opts.HeapMB), "-XX:MaxMetaspaceSize=256m",
-		"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-		"-Djava.net.preferIPv4Stack=true",
-		"-Djava.io.tmpdir=" + filepath.Join(s.home, "tmp"),
-		"-Duser.home=" + s.home,
+	args := javabundle.Flags(
+		"-Xms256m", fmt.Sprintf("-Xmx%dm", s.opts.HeapMB), "-XX:MaxMetaspaceSize=256m",
+		"-Djava.io.tmpdir="+filepath.Join(s.home, "tmp"),
+		"-Duser.home="+s.home,
 		s.mode(),
-		"-Dnacos.home=" + s.home,
-		"-Dnacos.logs.path=" + filepath.Join(s.home, "logs"),
-		"-Dnacos.server.ip=" + self,
-		"-Dnacos.remote.grpc.listen.ip=" + s.listen(),
-	}
+		"-Dnacos.home="+s.home,
+		"-Dnacos.logs.path="+filepath.Join(s.home, "logs"),
+		"-Dnacos.server.ip="+self,
+		"-Dnacos.remote.grpc.listen.ip="+s.listen(),
+	)
 	for _, pkg := range opens {
 		args = append(args, "--add-opens", "java.base/"+pkg+"=ALL-UNNAMED")
 	}

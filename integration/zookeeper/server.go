@@ -99,6 +99,7 @@ clientPort=%d
 clientPortAddress=%s
 admin.enableServer=false
 maxClientCnxns=0
+forceSync=no
 4lw.commands.whitelist=srvr
 `, s.opts.Tick.Milliseconds(), filepath.Join(s.home, "data"), s.opts.Port, listen)
 }
@@ -109,10 +110,10 @@ func (s *Server) launch(ctx context.Context) error {
 	defer cancel()
 	cfg := proc.Config{
 		Path: s.files.Java, Dir: s.home, Output: s.opts.Output,
-		Args: []string{
-			"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.net.preferIPv4Stack=true",
+		Args: javabundle.Flags(
+			"-Xmx128m",
 			"-cp", s.files.ClassPath(), "org.apache.zookeeper.server.ZooKeeperServerMain", s.config(),
-		},
+		),
 	}
 	if s.opts.Space != nil {
 		cfg.Enter = s.opts.Space.Enter
