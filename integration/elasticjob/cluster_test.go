@@ -2,8 +2,10 @@ package elasticjob_test
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -34,6 +36,13 @@ type testCluster struct {
 	version int64
 	d       *drainer.Drainer
 }
+
+const (
+	// session is the longest session timeout that the ZooKeeper of the tests allows.
+	session = 10 * time.Second
+	// window is the time that the drainer gives a server to notice that it is disabled.
+	window = 3 * time.Second
+)
 
 // place is the address of a server.
 type place struct{ device, ip string }
@@ -72,10 +81,10 @@ func newTestCluster(t *testing.T, c elasticjob.Cluster) *testCluster {
 		t.Fatal(err)
 	}
 	w := &testCluster{
-		t: t, under: strings.ToLower(t.Name()),
+		t: t, under: strings.ToLower(t.Name() + "-" + rand.Text()),
 		line: lines[2], blue: place{"far1", lines[0].Addr()}, green: place{"far2", lines[1].Addr()},
 	}
-	c.ZooKeeper, c.Namespace, c.Session, c.Space = "127.0.0.1:2181", w.under, 2*time.Second, space
+	c.ZooKeeper, c.Namespace, c.Session, c.Space = "127.0.0.1:2181", w.under, session, space
 	w.cluster = elasticjob.New(t, c)
 	if zoo == nil {
 		if zoo, err = zookeeper.Start(t.Context(), zookeeper.Options{Space: space, Host: lines[3].Addr()}); err != nil {
@@ -88,7 +97,7 @@ func newTestCluster(t *testing.T, c elasticjob.Cluster) *testCluster {
 			t.Logf("last lines of ZooKeeper:\n%s", w.zoo.Logs(25))
 		}
 	})
-	if w.person, _, err = zk.Connect([]string{w.zoo.Addr()}, 10*time.Second, zk.WithLogInfo(false), zk.WithLogger(quiet{})); err != nil {
+	if w.person, _, err = zk.Connect([]string{w.zoo.Addr()}, session, zk.WithLogInfo(false), zk.WithLogger(quiet{})); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(w.person.Close)
@@ -110,7 +119,7 @@ func (quiet) Printf(string, ...any) {}
 func (w *testCluster) config() drainer.Config {
 	return drainer.Config{
 		Servers: []string{w.line.Addr() + ":2181"}, Namespace: w.under, Digest: w.cluster.Digest,
-		Window: time.Second, Poll: 200 * time.Millisecond, SessionTimeout: 2 * time.Second,
+		Window: window, Poll: 200 * time.Millisecond, SessionTimeout: session,
 		ColorOf: func(ip string) sdk.Color {
 			switch ip {
 			case w.blue.ip:
@@ -121,6 +130,38 @@ func (w *testCluster) config() drainer.Config {
 			return sdk.Neutral
 		},
 	}
+}
+
+// startServers starts the leader and then the other server, and waits until both run shards. The
+// leader of ElasticJob misses a server that joins during a resharding, so startServers requests
+// another one until both have shards.
+func (w *testCluster) startServers(leader, other place) (first, second *elasticjob.Node) {
+	w.t.Helper()
+	first = w.cluster.Run(w.t, leader.device, leader.ip)
+	second = w.cluster.Run(w.t, other.device, other.ip)
+	const request = "settle/leader/sharding/necessary"
+	w.until("both servers have shards", func() bool {
+		if _, stat := w.node(request); stat.Czxid != 0 {
+			return false
+		}
+		if w.ownsShard(leader.ip) && w.ownsShard(other.ip) {
+			return true
+		}
+		_, _ = w.person.Create("/"+w.under+"/"+request, nil, 0, zk.WorldACL(zk.PermAll)) // repeated if it fails
+		return false
+	})
+	w.until("both servers run shards", func() bool {
+		return len(w.starts(leader.ip, time.Time{})) > 0 && len(w.starts(other.ip, time.Time{})) > 0
+	})
+	return first, second
+}
+
+func (w *testCluster) ownsShard(ip string) bool {
+	shards, _, _ := w.person.Children("/" + w.under + "/settle/sharding")
+	return slices.ContainsFunc(shards, func(shard string) bool {
+		owner, _ := w.node("settle/sharding/" + shard + "/instance")
+		return strings.HasPrefix(owner, ip+"@-@")
+	})
 }
 
 // drain starts the drainer for both colours.
@@ -146,7 +187,7 @@ func (w *testCluster) drain() {
 }
 
 func (w *testCluster) end(f func(context.Context) error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 	defer cancel()
 	if err := f(ctx); err != nil {
 		w.t.Error(err)
@@ -211,8 +252,9 @@ func (w *testCluster) job(name string) drainer.JobStatus {
 
 func (w *testCluster) awaits(what, job string, state drainer.State) drainer.JobStatus {
 	w.t.Helper()
-	w.until(what+": "+job+" "+state.String(), func() bool { return w.job(job).State == state })
-	return w.job(job)
+	var status drainer.JobStatus
+	w.until(what+": "+job+" "+state.String(), func() bool { status = w.job(job); return status.State == state })
+	return status
 }
 
 // node reads a node below a job.
@@ -235,6 +277,7 @@ func (w *testCluster) set(path, data string) {
 func (w *testCluster) holds(job string) {
 	w.t.Helper()
 	w.cluster.Hold(w.t, job, w.blue.ip)
+	held := time.Now()
 	w.until("blue runs "+job, func() bool {
 		began := map[int]time.Time{} // runs without an end
 		for _, l := range w.cluster.Log(w.t) {
@@ -245,7 +288,7 @@ func (w *testCluster) holds(job string) {
 			}
 		}
 		for _, at := range began {
-			if time.Since(at) > 200*time.Millisecond {
+			if at.After(held) || time.Since(held) > window { // an earlier run may be about to end
 				return true
 			}
 		}

@@ -10,6 +10,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/bluegreen-go/bluegreen/integration/elasticjob"
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	drainer "github.com/bluegreen-go/bluegreen/job/elasticjob"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -17,11 +19,9 @@ import (
 // TestRelease runs a release with real ElasticJob servers. The servers themselves log their runs.
 func TestRelease(t *testing.T) {
 	w := newTestCluster(t, elasticjob.Cluster{Jobs: "settle,4,0/1 * * * * ?"})
-	w.cluster.Run(t, w.green.device, w.green.ip)
-	blue := w.cluster.Run(t, w.blue.device, w.blue.ip)
+	_, blue := w.startServers(w.green, w.blue)
 	w.drain()
 	w.stage(sdk.Full)
-	w.until("blue takes part", func() bool { return len(w.starts(w.blue.ip, time.Time{})) > 0 })
 
 	// Drain blue during a run.
 	w.holds("settle")
@@ -33,7 +33,7 @@ func TestRelease(t *testing.T) {
 	if running.Running == 0 || running.Reasons[0].Item < 0 || !strings.HasPrefix(running.Reasons[0].Node, w.blue.ip+"@-@") {
 		t.Errorf("in the middle of a run: got %s, want item and node", running)
 	}
-	for end := time.Now().Add(2 * time.Second); time.Now().Before(end); <-time.After(50 * time.Millisecond) {
+	for end := time.Now().Add(window + time.Second); time.Now().Before(end); <-time.After(50 * time.Millisecond) {
 		if s := w.job("settle"); s.State != drainer.Draining {
 			t.Fatalf("while it runs: got %s", s)
 		}
@@ -43,7 +43,7 @@ func TestRelease(t *testing.T) {
 	w.awaits("after the run", "settle", drainer.Drained)
 	drained := time.Now()
 	for _, l := range w.cluster.Log(t) {
-		if l.IP == w.blue.ip && !l.Start && l.At.After(let) && l.At.After(drained.Add(-w.config().Window)) {
+		if l.IP == w.blue.ip && !l.Start && l.At.After(let) && l.At.After(drained.Add(-window)) {
 			t.Errorf("an item ended at %s, and blue was drained at %s", l.At, drained)
 		}
 	}
@@ -60,10 +60,9 @@ func TestRelease(t *testing.T) {
 // ZooKeeper has notified the server, it may start one more.
 func (w *testCluster) startsNothing(disabled time.Time) {
 	w.t.Helper()
-	const notified = time.Second
 	late := w.starts(w.blue.ip, disabled)
 	w.t.Logf("MEASURED: %d starts after the server was disabled", len(late))
-	if len(w.starts(w.blue.ip, disabled.Add(notified))) > 0 {
+	if len(w.starts(w.blue.ip, disabled.Add(window))) > 0 {
 		w.t.Errorf("started at %v, and disabled at %s", late, disabled)
 	}
 }
@@ -74,7 +73,7 @@ func restart(w *testCluster, blue *elasticjob.Node) *elasticjob.Node {
 	t := w.t
 	t.Helper()
 	var windows []string
-	for range 2 {
+	for range soak.Pick(1, 10) {
 		blue.Stop()
 		stopped := time.Now()
 		blue = w.cluster.Launch(t, w.blue.device, w.blue.ip)
@@ -138,10 +137,11 @@ func cut(w *testCluster) {
 func back(w *testCluster, blue *elasticjob.Node) {
 	t := w.t
 	t.Helper()
+	opened := time.Now()
 	w.stage(sdk.Full)
 	enabled := func() bool { s, _ := w.node("settle/servers/" + w.blue.ip); return s == "ENABLED" }
 	w.until("blue is enabled", enabled)
-	w.until("blue runs again", func() bool { return len(w.starts(w.blue.ip, time.Now().Add(-time.Second))) > 0 })
+	w.until("blue runs again", func() bool { return len(w.starts(w.blue.ip, opened)) > 0 })
 
 	w.set("settle/servers/"+w.blue.ip, "DISABLED") // by an operator
 	w.stage(sdk.Out)
@@ -157,8 +157,7 @@ func back(w *testCluster, blue *elasticjob.Node) {
 // clears it.
 func TestKilledInARun(t *testing.T) {
 	w := newTestCluster(t, elasticjob.Cluster{Jobs: "settle,2,0/1 * * * * ?,failover", Digest: "ann:secret"})
-	w.cluster.Run(t, w.green.device, w.green.ip)
-	blue := w.cluster.Run(t, w.blue.device, w.blue.ip)
+	_, blue := w.startServers(w.green, w.blue)
 	open := w.config()
 	for _, wrong := range []struct {
 		change func(*drainer.Config)
@@ -197,13 +196,9 @@ func TestKilledInARun(t *testing.T) {
 // assign its items to other servers.
 func TestSlowLeader(t *testing.T) {
 	w := newTestCluster(t, elasticjob.Cluster{Jobs: "settle,4,0/1 * * * * ?"})
-	blue := w.cluster.Run(t, w.blue.device, w.blue.ip) // the first server becomes the leader
-	w.cluster.Run(t, w.green.device, w.green.ip)
+	blue, _ := w.startServers(w.blue, w.green)
 	w.drain()
 	w.stage(sdk.Full)
-	w.until("both run", func() bool {
-		return len(w.starts(w.blue.ip, time.Time{})) > 0 && len(w.starts(w.green.ip, time.Time{})) > 0
-	})
 	resume := blue.Pause()
 	defer resume()
 	w.stage(sdk.Registered)
@@ -235,7 +230,7 @@ func TestClose(t *testing.T) {
 		began := time.Now()
 		w.end(d.Close)
 		t.Logf("MEASURED: closed after %s; silent: %t", time.Since(began).Round(time.Millisecond), silent)
-		goleak.VerifyNone(t, before)
+		leakcheck.None(t, before)
 	}
 	if err := w.line.Resume(); err != nil {
 		t.Fatal(err)
