@@ -79,7 +79,7 @@ func runDemo(ctx context.Context, cancel context.CancelCauseFunc, o options) (v 
 		if cause := context.Cause(ctx); cause != nil {
 			finished = cause
 		}
-		v = d.collect.Verdict(expect(steps), d.writes(), time.Since(began), finished)
+		v = d.collect.Verdict(expect(steps, d.pace), d.writes(), time.Since(began), finished)
 		d.view.verdict(v)
 	}
 	judge(d.release(ctx, steps, func() { judge(nil) }))

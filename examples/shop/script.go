@@ -104,8 +104,8 @@ func script(steps []plan.Step, version string) (all []step) {
 func none(c sdk.Color) sdk.PerColor[int] { return sdk.Both(1).With(c, 0) }
 
 // expect returns the expected results of a complete run.
-func expect(steps []step) tally.Expect {
-	e := tally.Expect{Faulty: faulty, Steps: 1, Messages: true, Jobs: true} // the second channel has one sample
+func expect(steps []step, p pace) tally.Expect {
+	e := tally.Expect{Faulty: faulty, Steps: 1, Roots: p.roots, Messages: true, Jobs: true} // the second channel has one sample
 	for _, s := range steps {
 		if s.sample {
 			e.Steps++
@@ -137,9 +137,10 @@ var (
 )
 
 // besideServers returns a slower pace for runs with real servers. They probably run on the same
-// machine and need much more CPU time than those in the process.
+// machine and need much more CPU time than those in the process. Its samples are smaller: callers
+// compute the split, so it does not depend on the servers.
 func (p pace) besideServers() pace {
-	p.rate, p.idle = 150, 30
+	p.rate, p.idle, p.roots = 100, 20, 300
 	p.settle = 15 * time.Second
 	return p
 }

@@ -73,7 +73,7 @@ func legally(ch *sdk.Channel, s step) (*sdk.Channel, error) {
 
 // TestExpect checks that the expected results match the script.
 func TestExpect(t *testing.T) {
-	e := expect(released(t))
+	e := expect(released(t), normal)
 	if e.Certificates != 3 || e.Aborts != 1 || e.Faulty != faulty {
 		t.Errorf("expect %+v, want 3 certificates and 1 abort", e)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 const (
@@ -24,19 +25,19 @@ const (
 	// certificates is the number of drains in the release: blue twice, green once.
 	certificates = 3
 	// startLimit and releaseLimit are the time limits of the run.
-	startLimit   = 2 * time.Minute
+	startLimit   = 2 * eventually.Limit
 	releaseLimit = 10 * time.Minute
 	// abortWindow is how long after an abort requests may cross.
 	abortWindow = 3 * time.Second
-	// threads and gap define the load of the Java caller: about 10 purchases per second with a
+	// threads and gap define the load of the Java caller: about 4 purchases per second with a
 	// dozen calls each. The shop has its own load on the same machine.
 	threads = 2
-	gap     = 200 * time.Millisecond
+	gap     = 500 * time.Millisecond
 	// callTimeout is long enough for a call to order in which one of its own calls times out after
 	// 3 s and is retried. A slow machine must not cause a failure.
 	callTimeout = 10 * time.Second
 	// leastCalls is less than the number of calls in any complete release.
-	leastCalls = 500
+	leastCalls = 100
 )
 
 // TestReleaseWithAJavaCaller runs examples/shop with a real Nacos. It must exit with code 0, as
@@ -65,7 +66,7 @@ func TestReleaseWithAJavaCaller(t *testing.T) {
 	}
 	select {
 	case <-run.Done():
-	case <-time.After(time.Minute):
+	case <-time.After(eventually.Limit):
 		t.Fatal("the shop does not end after its release")
 	}
 	t.Logf("%s", run.Tail(200))

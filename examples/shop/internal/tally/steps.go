@@ -6,9 +6,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// MinRoots is the minimum number of requests to check a share.
-const MinRoots = 2000
-
 // Sample contains the split of the roots in one channel during one step.
 type Sample struct {
 	Step    string            `json:"step"`
@@ -36,11 +33,11 @@ func (s *Sample) PartBlue() float64 {
 
 // Judge sets the interval. It returns the reason why the sample fails, or "". alpha is the
 // probability that it fails although the share is correct.
-func (s *Sample) Judge(alpha float64) string {
+func (s *Sample) Judge(minRoots int, alpha float64) string {
 	s.Low, s.High = Interval(s.Blue, s.Roots, alpha)
 	switch want := s.WantBlue(); {
-	case s.Roots < MinRoots:
-		return fmt.Sprintf("%s, %s: %d roots, want at least %d", s.Step, s.Channel, s.Roots, MinRoots)
+	case s.Roots < minRoots:
+		return fmt.Sprintf("%s, %s: %d roots, want at least %d", s.Step, s.Channel, s.Roots, minRoots)
 	case want < s.Low || want > s.High:
 		return fmt.Sprintf("%s, %s: blue got %.2f %% of %d roots, so its share is in [%.2f, %.2f] %%, want %.2f %%",
 			s.Step, s.Channel, 100*s.PartBlue(), s.Roots, 100*s.Low, 100*s.High, 100*want)
@@ -50,9 +47,9 @@ func (s *Sample) Judge(alpha float64) string {
 
 // judgeSamples checks all samples. The probability that any of them fails wrongly is at most
 // FamilyError.
-func judgeSamples(samples []*Sample) (failures []string) {
+func judgeSamples(samples []*Sample, minRoots int) (failures []string) {
 	for _, s := range samples {
-		if f := s.Judge(FamilyError / float64(len(samples))); f != "" {
+		if f := s.Judge(minRoots, FamilyError/float64(len(samples))); f != "" {
 			failures = append(failures, f)
 		}
 	}

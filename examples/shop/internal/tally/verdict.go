@@ -42,6 +42,7 @@ type Expect struct {
 	Certificates int
 	Aborts       int
 	Steps        int    // number of samples
+	Roots        int    // minimum number of requests in a sample
 	Messages     bool   // producers with and without the SDK must have sent messages
 	Jobs         bool   // the timed job must have run
 	Faulty       string // the only version that must have had wrong totals
@@ -97,5 +98,5 @@ func (v *Verdict) failures(expect Expect, finished error) (out []string) {
 	for version, n := range v.Wrong {
 		fail(version != expect.Faulty, "%d orders of version %s had a wrong total", n, version)
 	}
-	return append(out, judgeSamples(v.Samples)...)
+	return append(out, judgeSamples(v.Samples, expect.Roots)...)
 }

@@ -11,7 +11,7 @@ import (
 
 const testPrice = 42
 
-var testExpect = Expect{Certificates: 1, Aborts: 1, Steps: 1, Faulty: "2"}
+var testExpect = Expect{Certificates: 1, Aborts: 1, Steps: 1, Roots: 2000, Faulty: "2"}
 
 // run is a correct run. Each test adds one fault.
 type run struct {
@@ -31,7 +31,7 @@ func goodRun() *run {
 	wrong.Version, wrong.Total = "2", 1
 	r.End(r.Begin(false), wrong, nil)
 	r.OpenStep("step", "shop", sdk.PerColor[int]{Blue: 1, Green: 1})
-	r.roots(MinRoots)
+	r.roots(testExpect.Roots)
 	r.CloseStep("shop")
 	r.Received("order", sdk.Blue, []time.Time{time.Now()})
 	r.Aborting(time.Now().Add(-time.Minute))
@@ -72,9 +72,15 @@ func TestVerdict(t *testing.T) {
 			r.Received("payment", sdk.Blue, []time.Time{time.Now().Add(time.Second)})
 		}, ""},
 		{"call before the certificate, told later", func(r *run) { r.Received("order", sdk.Blue, []time.Time{time.Now().Add(-time.Hour)}) }, ""},
-		{"share missed", func(r *run) { r.OpenStep("odd", "shop", sdk.PerColor[int]{Blue: 1, Green: 3}); r.roots(MinRoots) }, "blue got 50.00 %"},
-		{"a root on a colour with share 0", func(r *run) { r.OpenStep("odd", "shop", sdk.PerColor[int]{Green: 1}); r.roots(MinRoots) }, "want 0.00 %"},
-		{"small sample", func(r *run) { r.OpenStep("odd", "shop", sdk.PerColor[int]{Blue: 1, Green: 1}); r.roots(MinRoots - 1) }, "roots, want at least 2000"},
+		{"share missed", func(r *run) {
+			r.OpenStep("odd", "shop", sdk.PerColor[int]{Blue: 1, Green: 3})
+			r.roots(testExpect.Roots)
+		}, "blue got 50.00 %"},
+		{"a root on a colour with share 0", func(r *run) { r.OpenStep("odd", "shop", sdk.PerColor[int]{Green: 1}); r.roots(testExpect.Roots) }, "want 0.00 %"},
+		{"small sample", func(r *run) {
+			r.OpenStep("odd", "shop", sdk.PerColor[int]{Blue: 1, Green: 1})
+			r.roots(testExpect.Roots - 1)
+		}, "roots, want at least 2000"},
 		{"empty sample", func(r *run) { r.OpenStep("odd", "finance", sdk.PerColor[int]{Green: 1}) }, "0 roots, want at least 2000"},
 		{"a share not measured", func(r *run) { r.v.Samples = nil }, "0 shares were measured, want 1"},
 		{"no certificate", func(r *run) { r.v.Certificates = 0 }, "0 certificates, want 1"},
