@@ -28,7 +28,7 @@ func TestClusterLosesAMember(t *testing.T) {
 			member.Kill()
 			w.share(t, 1, 3)
 			w.logf("cluster: share published and followed by all %.1f s after a member was killed", time.Since(began).Seconds())
-			w.progress(t, 100)
+			w.progress(t)
 			w.follows(t, sdk.PerColor[int]{Blue: 1, Green: 3})
 			if i == len(members)-1 {
 				w.drains(t)
@@ -39,7 +39,7 @@ func TestClusterLosesAMember(t *testing.T) {
 			w.forgets()
 			w.settled(t)
 			w.share(t, 1, 1)
-			w.progress(t, 100)
+			w.progress(t)
 			got := w.since(m)
 			w.logf("cluster: %s", &got)
 			for _, l := range w.below.since(began) {
@@ -72,7 +72,7 @@ func (w *testCluster) drains(t *testing.T) {
 		t.Errorf("certificate %+v, want drained", certificate)
 	}
 	before, from, m := w.starts(), time.Now(), w.mark()
-	w.progress(t, 200)
+	w.progress(t)
 	w.silent(t, sdk.Blue, before, from, w.since(m))
 	if _, err := w.store.Open(t.Context(), channel, sdk.Blue); err != nil {
 		t.Fatal(err)

@@ -92,7 +92,7 @@ func (w *testCluster) console(t *testing.T) {
 	}
 	w.edit(t, n, func(i *nacos.Instance) { i.Enabled, i.Weight, i.Metadata["weight"] = true, 33, "33" })
 	eventually.True(t, "the record is right", func() bool { return settled(n) })
-	w.progress(t, 50)
+	w.progress(t)
 	got := w.since(m)
 	w.logf("console: %s", &got)
 	got.wantWhole(t)

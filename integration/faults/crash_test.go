@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -36,7 +37,7 @@ func (w *testCluster) crash(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.plainFollows(t)
-		w.progress(t, 50)
+		w.progress(t)
 		w.follows(t, sdk.PerColor[int]{Blue: 1, Green: 1})
 	})
 }
@@ -46,14 +47,14 @@ func (w *testCluster) crashOnce(t *testing.T) tally {
 	t.Helper()
 	m, from := w.mark(), time.Now()
 	w.server.Kill()
-	w.progress(t, 100)
+	w.progress(t)
 	if err := w.server.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	up := time.Now()
 	w.settled(t)
 	w.converged(t)
-	w.progress(t, 100)
+	w.progress(t)
 	w.logf("crash: Nacos was away for %.1f s; converged %.1f s after it was back", up.Sub(from).Seconds(), time.Since(up).Seconds())
 	for _, l := range w.watcher.since(from) {
 		w.logf("crash: shown %.1f s after Nacos was back: %v", l.at.Sub(up).Seconds(), l.ports)
@@ -75,7 +76,7 @@ func (w *testCluster) plainFollows(t *testing.T) {
 	t.Helper()
 	w.share(t, 1, 9)
 	const follow = 15 * time.Second // it takes a second, or never happens
-	for deadline := time.Now().Add(follow); w.plainOnBlue(t) > 0.3; {
+	for deadline := time.Now().Add(follow); w.plainOnBlue(t) > 0.25; {
 		if time.Now().After(deadline) {
 			w.logf("the plain caller has lost its subscription in the crash, and is started again")
 			w.plain.Stop()
@@ -89,10 +90,8 @@ func (w *testCluster) plainFollows(t *testing.T) {
 // plainOnBlue returns the fraction of the plain caller's next answers that comes from blue.
 func (w *testCluster) plainOnBlue(t *testing.T) float64 {
 	t.Helper()
-	before := w.plain.Streamed()
-	w.progress(t, 100)
 	got := tally{failed: map[string]int{}, crossed: map[string]int{}, ports: map[string]int{}}
-	got.add("plain", before, w.plain.Streamed())
+	got.add("plain", dubbotest.Result{}, w.plain.Call("x.order", "", 200, callers))
 	return float64(got.on(sdk.Blue)) / float64(max(1, got.on(sdk.Blue)+got.on(sdk.Green)))
 }
 

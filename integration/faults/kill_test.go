@@ -79,7 +79,7 @@ func (w *testCluster) operatorDies(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Kill()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()
 	line, err := p.WaitLine(ctx, "no new decisions")
 	if err != nil {
@@ -104,7 +104,7 @@ func (w *testCluster) operatorDies(t *testing.T) {
 	}
 	before, from := w.starts(), time.Now()
 	quiet := w.mark()
-	w.progress(t, 200)
+	w.progress(t)
 	w.silent(t, sdk.Blue, before, from, w.since(quiet))
 	if _, err := other.Open(t.Context(), channel, sdk.Blue); err != nil {
 		t.Fatal(err)

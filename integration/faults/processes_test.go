@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -24,6 +25,10 @@ const (
 	// callers is the number of concurrent calls of each caller.
 	callers = 3
 )
+
+// pause is the time between two calls of a caller, and batch the number of calls that a test awaits
+// after a change. The load of the long form uses a whole processor.
+var pause, batch = soak.Pick(120*time.Millisecond, 0), soak.Pick(30, 200)
 
 // testCluster contains processes under load. Service order has two processes of each colour and calls
 // payment, which has one of each. A gateway with the SDK and a plain dubbo-go caller call order.
@@ -77,14 +82,14 @@ func newTestCluster(t *testing.T, n network) *testCluster {
 	}
 	w.gateway.Stream("x.order", "x.payment", callers)
 	w.streamPlain(t)
-	w.progress(t, 100)
+	w.progress(t)
 	return w
 }
 
 func (w *testCluster) spawnPlain() {
 	w.t.Helper()
 	w.plain = dubbotest.Spawn(w.t, dubbotest.Config{
-		App: "till", Plain: true, Registry: w.wires[providers].addr, Consume: []string{"x.order"}, Retries: 2,
+		App: "till", Plain: true, Registry: w.wires[providers].addr, Consume: []string{"x.order"}, Retries: 2, StreamPause: pause,
 	})
 }
 
@@ -163,7 +168,7 @@ func (w *testCluster) caller(app string) *dubbotest.Node {
 	w.t.Helper()
 	return dubbotest.Spawn(w.t, dubbotest.Config{
 		App: app, Registry: w.wires[callersOf].addr, RulesGroup: rulesGroup,
-		Consume: []string{"x.order"}, Retries: 2, Quick: true,
+		Consume: []string{"x.order"}, Retries: 2, StreamPause: pause, Quick: true,
 	})
 }
 

@@ -51,7 +51,7 @@ func (w *testCluster) providerDies(t *testing.T) {
 		w.share(t, 3-2*i, 1+2*i)
 		from := w.now()
 		w.order.Of(c)[0].Kill()
-		w.progress(t, 50)
+		w.progress(t)
 		wait := beside(func() error {
 			_, err := w.store.Share(t.Context(), channel, sdk.PerColor[int]{Blue: 1, Green: 1 + i})
 			return err
@@ -63,7 +63,7 @@ func (w *testCluster) providerDies(t *testing.T) {
 		}
 		changes += 2
 	}
-	w.progress(t, 100)
+	w.progress(t)
 	got := w.since(m)
 	w.logf("a provider dies in a ramp: %s", &got)
 	got.wantWhole(t)

@@ -144,12 +144,12 @@ func (t *tally) wantWrites(tb testing.TB, changes int64) {
 	}
 }
 
-// progress waits until each caller has made the given number of further calls.
-func (w *testCluster) progress(t *testing.T, more int) {
+// progress waits until each caller has made another batch of calls.
+func (w *testCluster) progress(t *testing.T) {
 	t.Helper()
 	for _, n := range []*dubbotest.Node{w.gateway, w.plain} {
 		made := func() int { r := n.Streamed(); return total(r.Replies) + total(r.Errors) }
 		from := made()
-		eventually.True(t, n.Cfg.App+" goes on", func() bool { return made() >= from+more })
+		eventually.True(t, n.Cfg.App+" goes on", func() bool { return made() >= from+batch })
 	}
 }

@@ -19,6 +19,9 @@ import (
 // of the share are 8 percentage points.
 const sample = 200
 
+// fewCalls is enough to reach both colours at 1:1.
+const fewCalls = 30
+
 // TestJavaServiceInARelease tests a Java service that is neutral, and then the same service with
 // registry/guard. It is a single test, because each start of a Java process takes seconds.
 func TestJavaServiceInARelease(t *testing.T) {
@@ -115,7 +118,7 @@ func (s *stage) guarded(t *testing.T) {
 	s.must(t)(s.store.Share(t.Context(), channel, sdk.PerColor[int]{Blue: 1, Green: 9}))
 	for _, c := range s.callers {
 		eventually.True(t, c.name+" follows 1:9", func() bool {
-			by := c.sample(t)
+			by := c.sample(t, sample)
 			ok := near(by.Blue, 0.1)
 			if ok {
 				t.Logf("1:9: %s: %d of %d calls on blue", c.name, by.Blue, sample)
@@ -125,8 +128,8 @@ func (s *stage) guarded(t *testing.T) {
 	}
 	s.drain(t, s.store)
 	for _, c := range s.callers {
-		eventually.True(t, c.name+" leaves blue", func() bool { return c.sample(t).Blue == 0 })
-		if by := c.sample(t); by.Blue > 0 {
+		eventually.True(t, c.name+" leaves blue", func() bool { return c.sample(t, sample).Blue == 0 })
+		if by := c.sample(t, sample); by.Blue > 0 {
 			t.Errorf("drained: %s made %d calls to blue, want none", c.name, by.Blue)
 		}
 	}
@@ -169,7 +172,7 @@ func (s *stage) eachReachesBoth(t *testing.T, when string) {
 	t.Helper()
 	for _, c := range s.callers {
 		eventually.True(t, c.name+" reaches both, "+when, func() bool {
-			by := c.sample(t)
+			by := c.sample(t, fewCalls)
 			return by.Blue > 0 && by.Green > 0
 		})
 	}
@@ -183,7 +186,7 @@ func (s *stage) overOrder(t *testing.T, wantOrder, wantStock sdk.PerColor[bool])
 		if c.sdk == nil {
 			continue
 		}
-		r := c.sdk.Call(orderIface, stockIface, sample/2, 2)
+		r := c.sdk.Call(orderIface, stockIface, fewCalls, 2)
 		if len(r.Errors) > 0 {
 			t.Errorf("%s over order: %v", c.name, r.Errors)
 		}
@@ -197,11 +200,11 @@ func (s *stage) overOrder(t *testing.T, wantOrder, wantStock sdk.PerColor[bool])
 }
 
 // sample makes calls and checks that none fails.
-func (c *caller) sample(t *testing.T) sdk.PerColor[int] {
+func (c *caller) sample(t *testing.T, calls int) sdk.PerColor[int] {
 	t.Helper()
-	replies, failed := c.call(sample)
+	replies, failed := c.call(calls)
 	if failed > 0 {
-		t.Errorf("%s: %d of %d calls failed", c.name, failed, sample)
+		t.Errorf("%s: %d of %d calls failed", c.name, failed, calls)
 	}
 	return answered(stock, replies)
 }
@@ -214,7 +217,7 @@ func near(n int, p float64) bool {
 // changes by registry/guard any more.
 func (s *stage) release(t *testing.T) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()
 	g := s.command(t, "registry", "guard", stock, "--release", "--record", byIface, "--record", stock)
 	select {

@@ -27,7 +27,6 @@ const (
 	byIface    = "providers:" + stockIface + "::"
 	group      = "DEFAULT_GROUP"
 	rulesGroup = "BG_JAVA"
-	slowCall   = 15_000 // milliseconds; a machine that starts five JVMs is slow
 	bluePort   = 21101
 	greenPort  = 21102
 )
@@ -70,7 +69,7 @@ func newStage(t *testing.T) *stage {
 	nodes := make([]*dubbotest.Node, 0, 2+2*len(modes))
 	for _, color := range sdk.Colors {
 		nodes = append(nodes, dubbotest.Spawn(t, dubbotest.Config{
-			App: order, Color: color.String(), Registry: s.server.Addr(), RulesGroup: rulesGroup, Mode: dubbotest.All, TimeoutMs: slowCall,
+			App: order, Color: color.String(), Registry: s.server.Addr(), RulesGroup: rulesGroup, Mode: dubbotest.All,
 			Provide: []string{orderIface}, Consume: []string{stockIface}, Quick: true,
 		}))
 	}
@@ -91,7 +90,7 @@ func (s *stage) goCaller(t *testing.T, mode string, plain bool) *dubbotest.Node 
 	t.Helper()
 	c := &caller{name: "Go with the SDK by " + mode}
 	n := dubbotest.Spawn(t, dubbotest.Config{
-		App: "gateway-" + mode, Registry: s.server.Addr(), RulesGroup: rulesGroup, Mode: mode, Plain: plain, TimeoutMs: slowCall,
+		App: "gateway-" + mode, Registry: s.server.Addr(), RulesGroup: rulesGroup, Mode: mode, Plain: plain,
 		Consume: []string{orderIface, stockIface}, Quick: true,
 	})
 	if c.sdk = n; plain {
@@ -135,7 +134,7 @@ func (s *stage) openStore(t *testing.T) {
 	n := rulestest.Open(t, s.server.Addr(), rulesGroup)
 	began := time.Now()
 	s.store = store.New(n, store.WithAuthor("java test"), store.WithPoll(250*time.Millisecond), store.WithSettle(500*time.Millisecond),
-		store.WithQuiet(time.Second), store.WithTimeout(time.Minute), store.WithObserver(func(e store.Event) {
+		store.WithQuiet(time.Second), store.WithTimeout(eventually.Limit), store.WithObserver(func(e store.Event) {
 			t.Logf("%6.2f s  %s", time.Since(began).Seconds(), e)
 			s.events = append(s.events, e.String())
 		}))

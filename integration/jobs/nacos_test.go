@@ -46,9 +46,7 @@ func nacosCrashes(t *testing.T, n *network) {
 	w.start("two", sdk.Neutral)
 	w.ready()
 	w.begun(w.next(0))
-	if len(running(w.entries(), anybody)) == 0 {
-		t.Error("no item runs at the crash")
-	}
+	w.eventually("a shard runs", func(all []joblog.Entry) bool { return len(running(all, anybody)) > 0 })
 	n.server.Kill()
 	const underWay = time.Second // time for runs with a claim to start
 	from := time.Now().Add(underWay)

@@ -123,8 +123,9 @@ func ownerCutOff(t *testing.T, n *network) {
 		rules.Publish(rulestest.Active(channel, w.base.Service, sdk.PerColor[int]{Blue: share, Green: 1}, sdk.PerColor[sdk.Stage]{Blue: blue, Green: sdk.Full}))
 	}
 	publish(sdk.Full, 1)
-	w.start("far", sdk.Blue, runsForever, func(p *program) { p.Address = n.frail })
 	w.start("near", sdk.Green)
+	w.ready() // alone, the other process would keep both shards
+	w.start("far", sdk.Blue, runsForever, func(p *program) { p.Address = n.frail })
 	w.ready()
 	var was []joblog.Entry
 	w.eventually("each has one item", func(all []joblog.Entry) bool {

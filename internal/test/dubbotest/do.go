@@ -113,7 +113,7 @@ func startStream(n *node, c command) *stream {
 				select {
 				case <-s.end:
 					return
-				case <-time.After(streamPause):
+				case <-time.After(max(streamPause, n.cfg.StreamPause)):
 				}
 			}
 		})

@@ -68,6 +68,10 @@ type Config struct {
 	Balancer   string   // load balancer of calls; "" for random
 	Retries    int      // retries of calls
 	TimeoutMs  int      // timeout of calls; 0 means 20 s, which is enough on a busy machine
+
+	// StreamPause is the pause between two calls of a stream; it is at least 10 ms.
+	StreamPause time.Duration
+
 	LogLevel   string   // log level of dubbo-go; "" for error
 	Quick      bool     // stop without the 3 s in which callers can notice the stop
 	NoticeS    int      // duration of that period in seconds; 0 means 3
