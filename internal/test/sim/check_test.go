@@ -29,7 +29,8 @@ type checker struct {
 	after        sdk.PerColor[int]
 	certified    sdk.PerColor[*store.Certificate]
 	certificates int
-	from, until  uint64                      // only requests after from, up to until, are checked; 0 means all
+	from         uint64                      // only later requests are checked
+	finished     bool                        // the channel is idle again
 	shares       map[int64]sdk.PerColor[int] // by revision
 	roots        map[int64]*sdk.PerColor[int]
 	newest       int64 // revision
@@ -73,7 +74,7 @@ func (c *checker) begun(rq *request) { c.locked(func() { c.requests[rq.kind]++ }
 
 func (c *checker) crossed(rq *request) {
 	c.locked(func() {
-		if rq.id <= c.from || c.until > 0 && rq.id > c.until {
+		if rq.id <= c.from || c.finished {
 			return
 		}
 		c.crossings[rq.kind]++
@@ -132,10 +133,9 @@ func (c *checker) published(ch *sdk.Channel) {
 	if ch.Name != channelName {
 		return
 	}
-	last := c.w.lastRequest()
 	c.locked(func() {
-		if !ch.IsActive() && c.active.Swap(false) { // from here on, requests need not stay on one colour
-			c.until = last
+		if !ch.IsActive() && c.active.Swap(false) { // both colours run the same code, and calls may use both
+			c.finished = true
 		}
 		c.shares[ch.Revision], c.stage, c.newest = ch.Share, ch.Stage, ch.Revision
 		for _, color := range sdk.Colors {
