@@ -69,3 +69,13 @@ func TestRefusedReportsAreNotNoReports(t *testing.T) {
 		t.Errorf("Agents = %v, %v, want the report", list, err)
 	}
 }
+
+func TestAddressNeedsNoAddressServer(t *testing.T) {
+	addresses := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(addresses.Close)
+	cfg := testConfig(t, devstack.RunT(t))
+	cfg.Endpoint = addresses.Listener.Addr().String()
+	if _, err := open(t, cfg).config.Get(testContext(t)); err != nil {
+		t.Error(err)
+	}
+}

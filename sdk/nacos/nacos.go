@@ -84,7 +84,7 @@ func Open(cfg Config) (*Nacos, error) {
 	n := &Nacos{cfg: cfg, dir: dir, proof: newProof(), probe: probe, servers: servers}
 	n.members = n.newMembers(servers)
 	n.config = &attempt.Lazy[config_client.IConfigClient]{
-		Open: n.openConfig, Close: func(c config_client.IConfigClient) { naming.OneByOne(c.CloseClient) }, Closed: ErrClosed,
+		Open: n.openConfig, Close: func(c config_client.IConfigClient) { naming.CloseConfig(c) }, Closed: ErrClosed,
 	}
 	n.reader = n.newNaming("agents", servers)
 	n.reporter = newReporter(n)
@@ -96,7 +96,7 @@ func Open(cfg Config) (*Nacos, error) {
 // between reading and listening.
 func (n *Nacos) openConfig() (config_client.IConfigClient, error) {
 	client := n.cfg.client(filepath.Join(n.dir, "rules"))
-	if err := naming.CheckEndpoint(client); err != nil {
+	if err := naming.CheckEndpoint(n.servers, client); err != nil {
 		return nil, err
 	}
 	c, err := clients.NewConfigClient(vo.NacosClientParam{ClientConfig: &client, ServerConfigs: n.servers})
@@ -104,7 +104,7 @@ func (n *Nacos) openConfig() (config_client.IConfigClient, error) {
 		return nil, fmt.Errorf("nacos: %w", err)
 	}
 	if err := n.watch.connect(n.cfg.Group, c); err != nil {
-		naming.OneByOne(c.CloseClient)
+		naming.CloseConfig(c)
 		return nil, err
 	}
 	return c, nil

@@ -1,34 +1,68 @@
 package naming
 
 import (
+	"context"
 	"os"
+	"reflect"
+	"sync"
 	"time"
+	_ "unsafe" // for go:linkname
+
+	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc"
 )
 
-var turn = make(chan struct{}, 1)
+// nacos-sdk-go v2.3.5 keeps all connections of the process in one map. It locks the map when it
+// creates a client and in each request of a config client, but not when it closes a client. The
+// runtime can then end the process with "concurrent map read and map write". Goroutines of the
+// library and clients of dubbo-go use the map too, so only the library's own lock protects it.
 
-// turnLimit is the maximum time for which a client that hangs prevents the others from closing.
+//go:linkname connectionsMu github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc.cMux
+var connectionsMu *sync.Mutex
+
+//go:linkname connections github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc.clientMap
+var connections map[string]rpc.IRpcClient
+
+// isKnownVersion reports whether this file may use private names of the library. With another
+// version, clients only close one after the other.
+const isKnownVersion = constant.CLIENT_VERSION == "Nacos-Go-Client:v2.3.5"
+
+var fallbackMu sync.Mutex
+
+// turnLimit is the maximum time for which a client that hangs while it closes blocks the others.
 const turnLimit = 2 * time.Second
 
-// OneByOne closes a nacos-sdk-go client of any kind while no other client is being closed.
-//
-// nacos-sdk-go (v2.3.5) keeps all connections of the process in one map. Closing a client deletes
-// its entry without a lock, so two clients that close at the same time can end the process.
-//
-// OneByOne does not prevent another crash: each request of a config client reads the same map, and
-// the process can end with "concurrent map read and map write" if any client closes at that moment.
-// For this reason the SDK closes its config client last, in the phase sdk.StopClients. The risk
-// remains whenever a client closes earlier, such as one of the program's own. A SIGTERM while
-// dubbo-go starts has led to this crash once in 300 restarts.
+// OneByOne calls shut, which closes a naming client, while no other client uses the map of
+// connections. Config clients need [CloseConfig].
 func OneByOne(shut func()) {
-	limit := time.NewTimer(turnLimit)
-	defer limit.Stop()
-	select {
-	case turn <- struct{}{}:
-		defer func() { <-turn }()
-	case <-limit.C:
+	mu := &fallbackMu
+	if isKnownVersion {
+		mu = connectionsMu
 	}
+	mu.Lock()
+	unlock := sync.OnceFunc(mu.Unlock)
+	defer unlock()
+	defer time.AfterFunc(turnLimit, unlock).Stop()
 	shut()
+}
+
+// CloseConfig closes a client from clients.NewConfigClient like [OneByOne].
+func CloseConfig(client interface{ CloseClient() }) {
+	if !isKnownVersion {
+		OneByOne(client.CloseClient)
+		return
+	}
+	// These are the steps of CloseClient. That method cannot run under the lock, because it takes
+	// the lock to find its connection.
+	fields := reflect.ValueOf(client).Elem()
+	uid := fields.FieldByName("uid").String()
+	cancel := *(*context.CancelFunc)(fields.FieldByName("cancel").Addr().UnsafePointer())
+	OneByOne(func() {
+		defer cancel()
+		if connection := connections["config-0-"+uid]; connection != nil {
+			connection.GetRpcClient().Shutdown()
+		}
+	})
 }
 
 const removePause = 20 * time.Millisecond

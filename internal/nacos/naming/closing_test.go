@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -39,4 +40,18 @@ func TestOneThatHangs(t *testing.T) {
 	<-hung
 	OneByOne(func() { close(end) }) // would otherwise wait forever
 	all.Wait()
+}
+
+func TestClosingHoldsTheLockOfTheLibrary(t *testing.T) {
+	if !isKnownVersion || connectionsMu == nil || connections == nil {
+		t.Fatal("nacos-sdk-go has changed; check whether RpcClient.Shutdown locks the map now")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		OneByOne(func() {
+			if connectionsMu.TryLock() {
+				connectionsMu.Unlock()
+				t.Error("the map of connections is not locked")
+			}
+		})
+	})
 }

@@ -30,10 +30,8 @@ type Client struct {
 // Open connects to the registry. It may wait for the server. It returns an error while an address
 // server lists no servers.
 func Open(servers []constant.ServerConfig, client constant.ClientConfig) (*Client, error) {
-	if len(servers) == 0 {
-		if err := CheckEndpoint(client); err != nil {
-			return nil, err
-		}
+	if err := CheckEndpoint(servers, client); err != nil {
+		return nil, err
 	}
 	if client.NamespaceId == "" {
 		client.NamespaceId = constant.DEFAULT_NAMESPACE_ID
