@@ -1,6 +1,8 @@
 package bluegreen
 
 import (
+	"cmp"
+
 	"github.com/bluegreen-go/bluegreen/internal/attach"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -26,7 +28,7 @@ func (h host) FoundNacos(found nacos.Config) (nacos.Config, error) {
 	if err := h.app.rules.open(found); err != nil {
 		return found, err
 	}
-	if c := h.app.rules.config; c.Address == found.Address {
+	if c := h.app.rules.config; cmp.Or(c.Address, c.Endpoint) == cmp.Or(found.Address, found.Endpoint) {
 		found.TLS, found.Scheme = c.TLS, c.Scheme
 	}
 	return found, nil

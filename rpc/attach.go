@@ -104,6 +104,9 @@ func (f *finder) find(url *common.URL) error {
 	if err != nil {
 		return fmt.Errorf("rpc: registry %s: %w", r.Address, err)
 	}
+	if r.Endpoint != "" {
+		address = "" // dubbo-go prefers the address server, nacos.Config the address
+	}
 	c, err := f.host.FoundNacos(nacos.Config{
 		Address: address, Endpoint: r.Endpoint, Namespace: r.Namespace,
 		Username: r.Username, Password: r.Password, AccessKey: r.AccessKey, SecretKey: r.SecretKey,

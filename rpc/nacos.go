@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	neturl "net/url"
 	"os"
 	"path/filepath"
@@ -21,6 +22,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -38,7 +40,7 @@ type Registry struct {
 
 	Username, Password   string
 	AccessKey, SecretKey string
-	Endpoint             string
+	Endpoint             string        // address server, used instead of Address; Install waits up to 2 minutes for it
 	Timeout              time.Duration // of a request; 0: 10 s
 	// TLS is checked when Install is called, like the TLS setting of sdk/nacos.
 	TLS    nacosconstant.TLSConfig
@@ -61,6 +63,10 @@ func (r Registry) own(in *Installed, opts []registry.Option) (*registry.Naming, 
 	if err != nil {
 		return nil, err
 	}
+	client := in.tracer.Client()
+	if err := awaitEndpoint(client.Logger(), func() error { return naming.CheckEndpoint(servers, cfg) }); err != nil {
+		return nil, err
+	}
 	// dubbo-go looks for its client in the pool under the name "dubbo.registries-nacos-", followed by
 	// the address and the namespace, and uses what it finds. If the name differs, dubbo-go creates a
 	// client of its own without an error, and registers this process as enabled; Installed.Verify
@@ -71,7 +77,6 @@ func (r Registry) own(in *Installed, opts []registry.Option) (*registry.Naming, 
 		return nil, err
 	}
 	reader := registry.WithReader(func() (registry.Reader, error) { return naming.Open(servers, cfg) })
-	client := in.tracer.Client()
 	probe := nacosprobe.New(nacosprobe.Target{Servers: servers, TLS: cfg.TLSCfg, Username: cfg.Username, Password: cfg.Password})
 	client.OnShutdown(sdk.StopClients, "registry "+r.Address, func(context.Context) error { probe.Close(); return nil })
 	owner := registry.Decorate(explained{entry.Client(), r.Address, probe}, client, append([]registry.Option{reader}, opts...)...)
@@ -80,6 +85,24 @@ func (r Registry) own(in *Installed, opts []registry.Option) (*registry.Naming, 
 		listening: &workaround.Listening{Log: client.Logger()},
 	}, client.Logger()))
 	return owner, nil
+}
+
+// endpointLimit is the maximum time for which a process waits for its address server.
+const endpointLimit = 2 * time.Minute
+
+// awaitEndpoint repeats check until the address server lists servers, and returns the last error
+// after endpointLimit. dubbo-go keeps its first naming client, so that one must be able to connect.
+func awaitEndpoint(log *slog.Logger, check func() error) error {
+	ctx, cancel := context.WithTimeout(context.Background(), endpointLimit)
+	defer cancel()
+	err := check()
+	if err != nil {
+		log.Warn("bluegreen: waiting for the address server", "limit", endpointLimit, "error", err)
+	}
+	for err != nil && pause.For(ctx, time.Second) {
+		err = check()
+	}
+	return err
 }
 
 // pooled returns the name of the registry's connection in the pool.
@@ -113,7 +136,7 @@ func (r Registry) config(location string) ([]nacosconstant.ServerConfig, nacosco
 	if err != nil {
 		return nil, nacosconstant.ClientConfig{}, err
 	}
-	path := ""
+	path := nacosconstant.DEFAULT_CONTEXT_PATH // WithPath turns "" into "/", where Nacos has no login
 	if host, rest, ok := strings.Cut(location, "/"); ok {
 		location, path = host, "/"+rest
 	}
@@ -140,6 +163,7 @@ func (r Registry) config(location string) ([]nacosconstant.ServerConfig, nacosco
 	// connections of their own, for which only the environment variables of nacos-sdk-go can enable
 	// TLS.
 	cfg.TLSCfg = secure.TLS
+	cfg.ContextPath = path // for the servers from an address server
 	for i := range servers {
 		servers[i].Scheme = secure.Scheme
 		if ip := servers[i].IpAddr; strings.Contains(ip, ":") && !strings.HasPrefix(ip, "[") {

@@ -1,0 +1,36 @@
+package rpc
+
+import (
+	"errors"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestWaitForTheAddressServerEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began, want := time.Now(), errors.New("unavailable")
+		err := awaitEndpoint(slog.New(slog.DiscardHandler), func() error { return want })
+		if !errors.Is(err, want) || time.Since(began) != endpointLimit {
+			t.Errorf("got %v after %v, want %v after %v", err, time.Since(began), want, endpointLimit)
+		}
+	})
+}
+
+// The login uses the context path. Requests by gRPC work with any.
+func TestContextPathOfRegistry(t *testing.T) {
+	for address, want := range map[string]string{
+		"a:8848": "/nacos", "a:8848,b:8848": "/nacos", "a:8848/other": "/other", "a:8848,b:8848/other": "/other", "a:8848/": "/",
+	} {
+		servers, _, err := Registry{}.config(address)
+		if err != nil || len(servers) == 0 {
+			t.Fatalf("%s: %v, %v", address, servers, err)
+		}
+		for _, s := range servers {
+			if s.ContextPath != want {
+				t.Errorf("%s: context path %q, want %q", address, s.ContextPath, want)
+			}
+		}
+	}
+}
