@@ -8,31 +8,40 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
 // A service can adopt the SDK process by process. A process with the SDK and a colour gets as many
 // calls as one without the SDK, from callers with and without the SDK.
 func TestAdoptionProcessByProcess(t *testing.T) {
 	t.Parallel()
-	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
+	for mode, discovery := range map[string][]string{
+		dubbotest.Interface:   {dubbotest.Interface},
+		dubbotest.Application: {dubbotest.Application},
+		dubbotest.All:         {dubbotest.Interface, dubbotest.Application},
+	} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			w := newTestRegistry(t)
 			w.mode = mode
-			const processes = 3
-			seats := make([]*dubbotest.Node, processes)
+			colors := []string{"blue", "green", "blue"}[:soak.Pick(2, 3)]
+			seats := make([]*dubbotest.Node, len(colors))
 			for i := range seats {
 				seats[i] = w.launch(plain(w.config("seat", "")))
 			}
-			callers := []*dubbotest.Node{
-				w.launch(plain(w.config("gateway", "", "x.seat"))),
-				w.start("gateway", "", "x.seat"),
+			var callers []*dubbotest.Node
+			for _, by := range discovery {
+				cfg := w.config("gateway", "", "x.seat")
+				cfg.Mode = by
+				callers = append(callers, w.launch(plain(cfg)), w.launch(cfg))
 			}
-			wantEvenCalls(t, callers, seats, seats[2])
-			for i, color := range []string{"blue", "green", "blue"} {
+			for _, caller := range callers {
+				awaitProviders(t, caller, seats)
+			}
+			for i, color := range colors {
 				seats[i].Stop()
 				seats[i] = w.start("seat", color)
-				wantEvenCalls(t, callers, seats, seats[i])
+				wantEvenCalls(t, callers, seats)
 			}
 		})
 	}
@@ -44,31 +53,38 @@ func plain(cfg dubbotest.Config) dubbotest.Config {
 	return cfg
 }
 
-// wantEvenCalls fails the test if the calls of a caller are distributed less evenly among the
-// providers than chance explains. It first waits until the callers know the newest provider.
-func wantEvenCalls(t *testing.T, callers, providers []*dubbotest.Node, newest *dubbotest.Node) {
+// awaitProviders waits until the caller reaches all providers, and no stopped one.
+func awaitProviders(t *testing.T, caller *dubbotest.Node, providers []*dubbotest.Node) {
 	t.Helper()
-	const calls = 300
+	eventually.True(t, "each provider gets calls, and none fails", func() bool {
+		r := caller.Call("x.seat", "", 10*len(providers), 1)
+		return len(r.Errors) == 0 && len(portsOf(r)) == len(providers)
+	})
+}
+
+// wantEvenCalls fails the test if the calls of a caller are distributed less evenly among the
+// providers than chance explains.
+func wantEvenCalls(t *testing.T, callers, providers []*dubbotest.Node) {
+	t.Helper()
+	calls := soak.Pick(400, 2000)
 	for _, caller := range callers {
-		eventually.True(t, "the newest provider gets calls, and none fails", func() bool {
-			r := caller.Call("x.seat", "", 10*len(providers), 1)
-			return len(r.Errors) == 0 && portsOf(r)[newest.Cfg.Port] > 0
-		})
+		awaitProviders(t, caller, providers)
 		got := portsOf(caller.Call("x.seat", "", calls, 2))
 		for _, p := range providers {
 			if n := got[p.Cfg.Port]; !isChance(n, calls, len(providers)) {
-				t.Errorf("caller plain=%t: provider plain=%t %s takes %d of %d calls, want about 1 of %d; all: %v",
-					caller.Cfg.Plain, p.Cfg.Plain, p.Cfg.Color, n, calls, len(providers), got)
+				t.Errorf("caller by %s, plain=%t: provider plain=%t %s takes %d of %d calls, want about 1 of %d; all: %v",
+					caller.Cfg.Mode, caller.Cfg.Plain, p.Cfg.Plain, p.Cfg.Color, n, calls, len(providers), got)
 			}
 		}
 	}
 }
 
 // isChance reports whether n of the given calls is plausible for one of the providers if all get an
-// equal share. It accepts 4.5 standard deviations of the binomial distribution to each side.
+// equal share. It accepts 6 standard deviations of the binomial distribution to each side, which
+// chance exceeds in 2 of a billion samples.
 func isChance(n, calls, providers int) bool {
 	p := 1 / float64(providers)
-	return math.Abs(float64(n)-float64(calls)*p) <= 4.5*math.Sqrt(float64(calls)*p*(1-p))
+	return math.Abs(float64(n)-float64(calls)*p) <= 6*math.Sqrt(float64(calls)*p*(1-p))
 }
 
 // portsOf counts replies by the port of the first callee.

@@ -7,58 +7,49 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// adoptionGroup contains no rules. In rulesGroup, other tests start releases.
-const adoptionGroup = "BG_PLAIN_ADOPTION"
+// TestAdoptionInEachMode is the long form of the adoption in TestWhatCallersFollow.
+func TestAdoptionInEachMode(t *testing.T) {
+	if !soak.On() {
+		t.Skipf("each mode starts its own Java callers; %s=1 runs them", soak.Env)
+	}
+	for _, mode := range []string{dubbotest.Interface, dubbotest.Application, dubbotest.All} {
+		t.Run(mode, func(t *testing.T) { newFleet(t, mode, 4).adopt(t, 1000) })
+	}
+}
 
-// adoption replaces one of two plain providers with a process that has the SDK and a colour. While
-// no channel is active, all callers with a random load balancer must still call both providers
-// equally often. With a round-robin balancer, Dubbo calls only one of several instances with weight
-// 0, which is the weight that dubbo-go registers. At the end, a new plain provider replaces the
-// process; adoption returns it.
-func (f *fleet) adoption(t *testing.T, replaced, neighbour *dubbotest.Node) *dubbotest.Node {
+// adopt replaces the providers one by one with processes that have the SDK and a colour. After each
+// step, all callers with a random load balancer must call all providers equally often. With a
+// round-robin balancer, Dubbo calls only one of several instances with weight 0, which is the
+// weight that dubbo-go registers.
+func (f *fleet) adopt(t *testing.T, calls int) {
 	t.Helper()
-	callers := append(slices.Clip(f.callers), f.withSDK(t)...)
-	replaced.Stop()
-	adopted := dubbotest.Start(t, dubbotest.Config{
-		App: service, Color: "blue", Registry: f.server.Addr(), RulesGroup: adoptionGroup, Mode: dubbotest.All, Provide: []string{iface}, Quick: true,
-	})
-	f.awaitOnly(t, adopted, neighbour)
-	for _, c := range callers {
-		if c.balancer != "random" {
-			continue
+	callers := slices.DeleteFunc(slices.Clone(f.callers), func(c *caller) bool { return c.balancer != "random" })
+	for _, mode := range f.discovery {
+		n := dubbotest.Start(t, dubbotest.Config{App: "sdk-caller", Registry: f.server.Addr(), RulesGroup: f.service, Mode: mode, Consume: []string{f.iface}})
+		defer n.Kill()
+		callers = append(callers, &caller{"with the SDK", mode, "random", goCalls(n)})
+	}
+	all := len(f.providers)
+	for step, old := range f.providers {
+		// A caller that knows the new process must not know the old one any more.
+		old.Stop()
+		f.pushed(t, "without the old process", func(byPort map[int]javacaller.PushInstance) bool { return len(byPort) == all-1 })
+		f.providers[step] = f.startProvider(t, sdk.Colors[step%2].String())
+		f.pushed(t, "with the new process", func(byPort map[int]javacaller.PushInstance) bool { return len(byPort) == all })
+		for _, c := range callers {
+			eventually.True(t, c.name()+" reaches each provider", func() bool {
+				got, failed := c.call(t, 10*all)
+				return failed == 0 && len(got) == all
+			})
+			counts := f.count(t, c, calls)
+			t.Logf("%d of %d with the SDK: %s: %v", step+1, all, c.name(), counts)
+			if slices.ContainsFunc(counts, func(n int) bool { return !isPlausible(n, calls, 1/float64(all)) }) {
+				t.Errorf("%s: the providers get %v calls, want equal parts", c.name(), counts)
+			}
 		}
-		eventually.True(t, c.name()+" calls a process with the SDK as often as its neighbour", func() bool {
-			got, failed := c.call(t, sample)
-			part := float64(got[adopted.Cfg.Port]) / sample
-			t.Logf("%s: %.3f of the calls go to the process with the SDK, %d failed", c.name(), part, failed)
-			return failed == 0 && near(part, 0.5)
-		})
 	}
-	adopted.Stop()
-	next := plainProvider(t, f.server)
-	waitListed(t, f.server, next)
-	f.awaitOnly(t, next, neighbour)
-	return next
-}
-
-// withSDK starts a caller with the SDK for each mode of discovery.
-func (f *fleet) withSDK(t *testing.T) (callers []*caller) {
-	t.Helper()
-	for _, mode := range modes {
-		n := dubbotest.Start(t, dubbotest.Config{App: "sdk-caller", Registry: f.server.Addr(), RulesGroup: adoptionGroup, Mode: mode, Consume: []string{iface}})
-		callers = append(callers, &caller{"with the SDK", mode, balancers[0], goCalls(n)})
-	}
-	return callers
-}
-
-// awaitOnly waits until callers receive exactly these two providers.
-func (f *fleet) awaitOnly(t *testing.T, first, second *dubbotest.Node) {
-	t.Helper()
-	f.pushed(t, "the two providers", func(byPort map[int]javacaller.PushInstance) bool {
-		_, one := byPort[first.Cfg.Port]
-		_, other := byPort[second.Cfg.Port]
-		return len(byPort) == 2 && one && other
-	})
 }

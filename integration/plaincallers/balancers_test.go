@@ -38,6 +38,7 @@ const picks = 10_000
 
 // firstOfTwo returns the fraction of the calls that the first of two instances gets.
 func firstOfTwo(balancer string, first, second int) float64 {
+	const iface = "bluegreen.plain.Order"
 	b := extension.GetLoadbalance(balancer)
 	var list []base.Invoker
 	for i, weight := range []int{first, second} {

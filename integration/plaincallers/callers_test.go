@@ -5,91 +5,111 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
-	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // settle is the time after which a caller counts as not following a change.
 const settle = 4 * time.Second
 
-// TestWhatCallersFollow is a single test, because each start of a Java process takes seconds. It
-// first replaces one of two plain providers, then edits the records of plain providers, and finally
-// uses providers with the SDK.
+// TestWhatCallersFollow is a single test, because each start of a Java process takes seconds. The
+// providers adopt the SDK, and then follow the rules.
 func TestWhatCallersFollow(t *testing.T) {
-	s := nacos.Shared(t)
-	// Start them one after the other. If two providers of a new interface start at the same time,
-	// one of them fails in dubbo-go, because both try to create the document with the name of the
-	// application.
-	first := plainProvider(t, s)
-	waitListed(t, s, first)
-	second := plainProvider(t, s)
-	waitListed(t, s, second)
-	f := newFleet(t, s)
-	f.pushed(t, "both", func(byPort map[int]javacaller.PushInstance) bool { return len(byPort) == 2 })
-	first = f.adoption(t, first, second)
-	f.fields(t, first, second)
-	f.rules(t, first, second)
+	f := newFleet(t, dubbotest.All, 2)
+	f.adopt(t, sample)
+	f.followRules(t)
 }
 
-// fields measures how callers react to each field of a record.
-func (f *fleet) fields(t *testing.T, first, second *dubbotest.Node) {
-	t.Helper()
+// TestWhichFieldsCallersFollow measures how callers react to each field of a record.
+func TestWhichFieldsCallersFollow(t *testing.T) {
+	if !soak.On() && !*update {
+		t.Skipf("no process has the SDK, so only another version of Dubbo changes the result; %s=1 measures it", soak.Env)
+	}
+	f := newFleet(t, dubbotest.All, 2)
 	table := newTable("fields", "caller | registration | balancer")
-	f.measure(t, table, "as dubbo-go registers", first, evenly)
+	f.measure(t, table, "as dubbo-go registers", evenly)
 	for _, fd := range fields(time.Now()) {
-		f.apply(t, fd, first, second)
-		f.measure(t, table, fd.title, first, fd.judge)
+		f.apply(t, fd, f.providers[0], f.providers[1])
+		f.measure(t, table, fd.title, fd.judge)
 	}
 	table.check(t)
 }
 
-// rules measures how callers react to the rules. It replaces the plain providers with providers
-// that follow the rules.
-func (f *fleet) rules(t *testing.T, old ...*dubbotest.Node) {
+// ruleStep is a state of the rules, and a column of the table.
+type ruleStep struct {
+	column      string
+	share       int       // of blue; green has 1
+	stage       sdk.Stage // of blue
+	blue, green float64   // weights in the registry
+	judge       func(part float64) string
+}
+
+// part returns blue's fraction of the weights.
+func (s ruleStep) part() float64 { return s.blue / (s.blue + s.green) }
+
+// followRules measures how callers react to the rules. Each step changes the record of only one
+// provider, and changes it so much that a few calls show whether a caller has received it.
+func (f *fleet) followRules(t *testing.T) {
 	t.Helper()
-	rules := rulestest.New(t, f.server.Addr(), rulesGroup)
-	publish := func(share sdk.PerColor[int], blue sdk.Stage) {
-		rules.Publish(rulestest.Active("release", service, share, sdk.PerColor[sdk.Stage]{Blue: blue, Green: sdk.Full}))
-	}
-	publish(sdk.Both(1), sdk.Full)
-	blue, green := colored(t, f.server, "blue"), colored(t, f.server, "green")
-	for _, n := range old {
-		n.Stop()
-	}
-	table := newTable("rules", "caller | registration | balancer")
-	step := func(column string, share sdk.PerColor[int], stage sdk.Stage, weights [2]float64, judge func(float64) string) {
-		publish(share, stage)
-		f.pushed(t, column, func(byPort map[int]javacaller.PushInstance) bool {
-			return byPort[blue.Cfg.Port].Weight == weights[0] && byPort[green.Cfg.Port].Weight == weights[1] && len(byPort) <= 2
+	rules := rulestest.New(t, f.server.Addr(), f.service)
+	publish := func(s ruleStep) {
+		rules.Publish(rulestest.Active("release", f.service, sdk.PerColor[int]{Blue: s.share, Green: 1}, sdk.PerColor[sdk.Stage]{Blue: s.stage, Green: sdk.Full}))
+		f.pushed(t, s.column, func(byPort map[int]javacaller.PushInstance) bool {
+			return byPort[f.providers[0].Cfg.Port].Weight == s.blue && byPort[f.providers[1].Cfg.Port].Weight == s.green
 		})
-		f.measure(t, table, column, blue, judge)
 	}
-	step("share 1:1", sdk.PerColor[int]{Blue: 1, Green: 1}, sdk.Full, [2]float64{100, 100}, evenly)
-	step("share 9:1", sdk.PerColor[int]{Blue: 9, Green: 1}, sdk.Full, [2]float64{100, 11}, nineToOne)
-	step("share 0:1, registered", sdk.PerColor[int]{Green: 1}, sdk.Registered, [2]float64{1, 100}, leak)
-	step("out", sdk.PerColor[int]{Green: 1}, sdk.Out, [2]float64{0, 100}, leaving)
+	half := ruleStep{"share 1:1", 1, sdk.Full, 100, 100, evenly}
+	table := newTable("rules", "caller | registration | balancer")
+	table.columns = []string{half.column}
+	publish(half)
+	previous := half
+	for _, s := range []ruleStep{
+		{"share 9:1", 9, sdk.Full, 100, 11, nineToOne}, half,
+		{"share 0:1, registered", 0, sdk.Registered, 1, 100, leak}, half,
+		{"out", 0, sdk.Out, 0, 100, leaving},
+	} {
+		publish(s)
+		for _, c := range f.callers {
+			eventually.True(t, c.name()+" no longer follows "+previous.column, func() bool {
+				const calls = 80
+				return !isPlausible(f.count(t, c, calls)[0], calls, previous.part())
+			})
+			if table.cells[[2]string{c.name(), s.column}] == "" {
+				table.set(c.name(), s.column, f.describe(t, c, s, table.expected(t, c.name(), s.column)))
+			}
+		}
+		previous = s
+	}
 	table.check(t)
 }
 
-func colored(t *testing.T, s *nacos.Server, color string) *dubbotest.Node {
+// describe takes one sample and returns the text for the table.
+func (f *fleet) describe(t *testing.T, c *caller, s ruleStep, onPage string) string {
 	t.Helper()
-	return dubbotest.Start(t, dubbotest.Config{
-		App: service, Color: color, Registry: s.Addr(), RulesGroup: rulesGroup, Mode: dubbotest.All, Provide: []string{iface}, Quick: true,
-	})
+	n := f.count(t, c, sample)[0]
+	t.Logf("%s: %s: %d of %d calls on blue", c.name(), s.column, n, sample)
+	if n == 0 && onPage == oneIn101 { // one of 50 samples contains no such call
+		eventually.True(t, c.name()+" calls blue", func() bool { return f.count(t, c, sample)[0] > 0 })
+		return oneIn101
+	}
+	if n > 0 && isPlausible(n, sample, s.part()) {
+		return s.judge(s.part())
+	}
+	return s.judge(float64(n) / sample)
 }
 
 // measure evaluates the calls of all callers and adds a column to the table.
-func (f *fleet) measure(t *testing.T, table *table, column string, of *dubbotest.Node, judge func(part float64) string) {
+func (f *fleet) measure(t *testing.T, table *table, column string, judge func(part float64) string) {
 	t.Helper()
 	since := time.Now()
 	<-time.After(settle)
 	for _, c := range f.callers {
 		want := table.expected(t, c.name(), column)
 		for {
-			part := f.part(t, c, of)
+			part := float64(f.count(t, c, sample)[0]) / sample
 			text := judge(part)
 			if text == want || *update && time.Since(since) > 2*settle || time.Since(since) > eventually.Limit {
 				table.set(c.name(), column, text)
@@ -100,40 +120,15 @@ func (f *fleet) measure(t *testing.T, table *table, column string, of *dubbotest
 	}
 }
 
-// part returns the fraction of a sample of calls that a provider gets. No call may fail.
-func (f *fleet) part(t *testing.T, c *caller, of *dubbotest.Node) float64 {
+// count makes calls and returns how many each provider gets. No call may fail.
+func (f *fleet) count(t *testing.T, c *caller, calls int) (counts []int) {
 	t.Helper()
-	got, failed := c.call(t, sample)
+	got, failed := c.call(t, calls)
 	if failed > 0 {
-		t.Errorf("%s: %d of %d calls failed", c.name(), failed, sample)
+		t.Errorf("%s: %d of %d calls failed", c.name(), failed, calls)
 	}
-	return float64(got[of.Cfg.Port]) / sample
-}
-
-func plainProvider(t *testing.T, s *nacos.Server) *dubbotest.Node {
-	t.Helper()
-	return dubbotest.Start(t, dubbotest.Config{
-		App: service, Plain: true, Registry: s.Addr(), Mode: dubbotest.All, Provide: []string{iface}, Quick: true,
-	})
-}
-
-// waitListed waits until the registry contains these providers under both names.
-func waitListed(t *testing.T, s *nacos.Server, providers ...*dubbotest.Node) {
-	t.Helper()
-	for _, name := range names {
-		for _, p := range providers {
-			eventually.True(t, name+" is registered", func() bool {
-				list, err := s.AdminList(t.Context(), group, name)
-				if err != nil {
-					t.Fatal(err)
-				}
-				for _, i := range list {
-					if i.Port == p.Cfg.Port {
-						return true
-					}
-				}
-				return false
-			})
-		}
+	for _, p := range f.providers {
+		counts = append(counts, got[p.Cfg.Port])
 	}
+	return counts
 }

@@ -58,7 +58,7 @@ func fields(now time.Time) []field {
 func (f *fleet) apply(t *testing.T, fd field, first, second *dubbotest.Node) {
 	t.Helper()
 	want := map[int]nacos.Instance{}
-	for _, name := range names {
+	for _, name := range f.names {
 		list, err := f.server.AdminList(t.Context(), group, name)
 		if err != nil {
 			t.Fatal(err)

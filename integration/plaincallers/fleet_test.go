@@ -1,6 +1,8 @@
 package plaincallers_test
 
 import (
+	"crypto/rand"
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -9,19 +11,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 )
 
-const (
-	service    = "plain-order"
-	iface      = "bluegreen.plain.Order"
-	registered = "providers:" + iface + "::"
-	group      = "DEFAULT_GROUP"
-	rulesGroup = "BG_PLAIN"
-)
-
-// names lists the service names under which each provider is registered: by interface and by
-// application.
-var names = []string{registered, service}
+const group = "DEFAULT_GROUP"
 
 // caller is one kind of caller, which is a row of the table.
 type caller struct {
@@ -36,30 +29,80 @@ var (
 	balancers = []string{"random", "roundrobin"}
 )
 
-// fleet contains callers of all kinds, and one that only watches.
+// fleet contains the providers of one service and callers of all kinds.
 type fleet struct {
-	server  *nacos.Server
-	callers []*caller
-	watcher *javacaller.Caller
+	server         *nacos.Server
+	service, iface string   // the service's name is also the group of its rules
+	mode           string   // of registration
+	discovery      []string // modes in which callers can find the providers
+	names          []string // of the providers' records
+	providers      []*dubbotest.Node
+	callers        []*caller
+	watcher        *javacaller.Caller
 }
 
-// newFleet starts the callers. The providers must already be registered.
-func newFleet(t *testing.T, s *nacos.Server) *fleet {
+// newFleet starts providers and callers without the SDK.
+func newFleet(t *testing.T, mode string, providers int) *fleet {
 	t.Helper()
-	f := &fleet{server: s}
+	id := "n" + strings.ToLower(rand.Text()[:8])
+	f := &fleet{server: nacos.Shared(t), service: "plain-" + id, iface: "bluegreen." + id + ".Order", mode: mode}
+	for i, name := range []string{"providers:" + f.iface + "::", f.service} {
+		if mode == dubbotest.All || mode == modes[i] {
+			f.discovery, f.names = append(f.discovery, modes[i]), append(f.names, name)
+		}
+	}
+	// If two providers of a new interface start at the same time, one of them fails in dubbo-go,
+	// because both try to create the document with the name of the application.
+	for range providers {
+		f.providers = append(f.providers, f.startProvider(t, ""))
+		f.awaitListed(t, len(f.providers))
+	}
+	f.startCallers(t)
+	return f
+}
+
+// startProvider starts a provider. It has the SDK if it has a colour.
+func (f *fleet) startProvider(t *testing.T, color string) *dubbotest.Node {
+	t.Helper()
+	return dubbotest.Start(t, dubbotest.Config{
+		App: f.service, Color: color, Plain: color == "", Registry: f.server.Addr(), RulesGroup: f.service,
+		Mode: f.mode, Provide: []string{f.iface}, Quick: true,
+	})
+}
+
+// awaitListed waits until the registry contains this number of providers under each name.
+func (f *fleet) awaitListed(t *testing.T, providers int) {
+	t.Helper()
+	for _, name := range f.names {
+		eventually.NoError(t, name+" is registered", func() error {
+			list, err := f.server.AdminList(t.Context(), group, name)
+			if err == nil && len(list) != providers {
+				err = fmt.Errorf("%d providers, want %d", len(list), providers)
+			}
+			return err
+		})
+	}
+}
+
+// startCallers starts the callers without the SDK.
+func (f *fleet) startCallers(t *testing.T) {
+	t.Helper()
+	if f.mode != dubbotest.Interface {
+		rulestest.AwaitProvider(t, f.server.Addr(), f.iface)
+	}
 	var nodes []*dubbotest.Node
-	for _, mode := range modes {
+	for _, mode := range f.discovery {
 		for _, balancer := range balancers {
 			n := dubbotest.Spawn(t, dubbotest.Config{
-				App: "plain-caller", Plain: true, Registry: s.Addr(), Mode: mode, Balancer: balancer, Consume: []string{iface},
+				App: "plain-caller", Plain: true, Registry: f.server.Addr(), Mode: mode, Balancer: balancer, Consume: []string{f.iface},
 			})
 			nodes = append(nodes, n)
 			f.callers = append(f.callers, &caller{"dubbo-go 3.3.2", mode, balancer, goCalls(n)})
 		}
 	}
-	for _, mode := range modes {
+	for _, mode := range f.discovery {
 		java := javacaller.Start(t, javacaller.Config{
-			Registry: s.Addr(), Interface: iface, Methods: []string{dubbotest.Method}, Request: ";",
+			Registry: f.server.Addr(), Timeout: eventually.Limit, Interface: f.iface, Methods: []string{dubbotest.Method}, Request: ";",
 			Mode: mode, LoadBalance: strings.Join(balancers, ","),
 		})
 		f.watcher = java
@@ -70,18 +113,17 @@ func newFleet(t *testing.T, s *nacos.Server) *fleet {
 	for _, n := range nodes {
 		n.Ready()
 	}
-	for _, name := range names {
+	for _, name := range f.names {
 		if err := f.watcher.Watch(name, group); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return f
 }
 
 func goCalls(n *dubbotest.Node) func(*testing.T, int) (map[int]int, int) {
 	return func(t *testing.T, times int) (map[int]int, int) {
 		t.Helper()
-		got, byPort, failed := n.Call(iface, "", times, 1), map[int]int{}, 0
+		got, byPort, failed := n.Call(n.Cfg.Consume[0], "", times, 1), map[int]int{}, 0
 		for reply, n := range got.Replies {
 			byPort[port(t, reply)] += n
 		}
@@ -121,10 +163,10 @@ func port(t *testing.T, reply string) int {
 	return p
 }
 
-// pushed waits until the Java client of Nacos has received lists for both names that satisfy ok.
+// pushed waits until the Java client of Nacos has received lists for all names that satisfy ok.
 func (f *fleet) pushed(t *testing.T, what string, ok func(byPort map[int]javacaller.PushInstance) bool) {
 	t.Helper()
-	for _, name := range names {
+	for _, name := range f.names {
 		eventually.True(t, name+" is shown "+what, func() bool {
 			pushes := f.watcher.Pushes(name, group)
 			if len(pushes) == 0 {

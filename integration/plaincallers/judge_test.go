@@ -11,10 +11,33 @@ import (
 const sample = 400
 
 const (
-	follows = "follows"
-	ignores = "ignores"
-	onlyOne = "one provider only"
+	follows  = "follows"
+	ignores  = "ignores"
+	onlyOne  = "one provider only"
+	oneIn101 = "1 in 101"
 )
+
+// isPlausible reports whether chance explains n hits in the calls if each hits with probability p.
+// By the Chernoff bound, it rejects a correct p in at most 2 of a billion samples.
+func isPlausible(n, calls int, p float64) bool {
+	term := func(n int, p float64) float64 {
+		if n == 0 {
+			return 0
+		}
+		return float64(n) * math.Log(float64(n)/(float64(calls)*p))
+	}
+	return term(n, p)+term(calls-n, 1-p) <= math.Log(1e9)
+}
+
+func TestPlausibleCounts(t *testing.T) {
+	for p, limits := range map[float64][2]int{0: {0, 0}, 0.01: {0, 22}, 0.5: {137, 263}} {
+		for n := range sample + 1 {
+			if got, want := isPlausible(n, sample, p), limits[0] <= n && n <= limits[1]; got != want {
+				t.Errorf("isPlausible(%d, %d, %g) = %t, want %t", n, sample, p, got, want)
+			}
+		}
+	}
+}
 
 // evenly describes the fraction of a provider that should get half of the calls.
 func evenly(part float64) string {
@@ -74,8 +97,8 @@ func leak(part float64) string {
 	switch {
 	case part == 0:
 		return "no call"
-	case part <= 0.03: // 1 % is four calls; more than twelve occur once in 5000 runs
-		return "1 in 101"
+	case part <= 0.03:
+		return oneIn101
 	}
 	return fmt.Sprintf("%.0f %%", 100*part)
 }
