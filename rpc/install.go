@@ -164,6 +164,7 @@ func (in *Installed) extend() {
 	hash := &workaround.ConsistentHash{}
 	extension.SetLoadbalance(constant.LoadBalanceKeyConsistentHashing, func() loadbalance.LoadBalance { return hash })
 	extension.SetConfigPostProcessor(extensionName, in)
+	workaround.DropFalseWarningsOfProviders()
 	names := workaround.NewMapping(extension.GetGlobalServiceNameMapping(), in.tracer.Client())
 	extension.SetGlobalServiceNameMapping(func() mapping.ServiceNameMapping { return names })
 	common.SetCompareURLEqualFunc(workaround.EqualButWeight(common.GetCompareURLEqualFunc()))
@@ -184,6 +185,7 @@ func (in *Installed) extend() {
 
 // PostProcessReferenceConfig implements dubbo-go's config.ConfigPostProcessor.
 func (in *Installed) PostProcessReferenceConfig(url *common.URL) {
+	workaround.DropFalseWarnings()
 	in.checkReference(url)
 	url.SetParam(constant.ReferenceFilterKey, clientFilters(url.GetParam(constant.ReferenceFilterKey, "")))
 }

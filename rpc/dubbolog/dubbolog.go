@@ -16,6 +16,8 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/logger"
 
 	gostlogger "github.com/dubbogo/gost/log/logger"
+
+	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 )
 
 // Driver is the name of the driver in dubbo-go's configuration: set dubbo.logger.driver in a file,
@@ -65,6 +67,9 @@ func (b bridge) log(level slog.Level, format string, args []any) {
 	text := fmt.Sprint(args...)
 	if format != "" {
 		text = fmt.Sprintf(format, args...)
+	}
+	if workaround.IsFalseWarning(text) {
+		return
 	}
 	var pc [1]uintptr
 	runtime.Callers(depth, pc[:])

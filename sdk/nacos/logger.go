@@ -53,9 +53,13 @@ func (w *warnings) Errorf(format string, args ...any) {
 	w.log(slog.LevelWarn, fmt.Sprintf(format, args...))
 }
 
-// harmless matches errors of a healthy process: the end of the connection of a closed client, and a
-// read that is repeated because nacos-sdk-go limits their number.
-var harmless = regexp.MustCompile(`isRunning:false|ConfigQueryRequest is limited`)
+// harmless matches errors of a healthy process.
+var harmless = regexp.MustCompile(strings.Join([]string{
+	`isRunning:false`,                     // the connection of a closed client ends
+	`ConfigQueryRequest is limited`,       // the read is repeated
+	`api</v1/cs/configs>.*error:<\[410\]`, // the search is repeated with the API of Nacos 3
+	`make dir failed.*file exists`,        // two goroutines create the same directory
+}, "|"))
 
 func (w *warnings) log(level slog.Level, text string) {
 	text = w.clean(text)

@@ -1,0 +1,77 @@
+// Defect: a healthy process of dubbo-go v3.3.2 logs warnings when it offers or reads local metadata
+// and when it registers its default weight, and an error when its triple server stops.
+//
+// Workaround: DropFalseWarnings filters these lines from dubbo-go's default logger.
+//
+// Obsolete when: TestHealthyProcessesLogNoWarning of package rpc passes without the filter.
+
+package workaround
+
+import (
+	"strings"
+	"sync"
+
+	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	"dubbo.apache.org/dubbo-go/v3/common/extension"
+	"dubbo.apache.org/dubbo-go/v3/proxy"
+	_ "dubbo.apache.org/dubbo-go/v3/proxy/proxy_factory" // provides the default factory
+
+	"github.com/dubbogo/gost/log/logger"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+)
+
+// IsFalseWarning reports whether dubbo-go logs the message although nothing is wrong.
+func IsFalseWarning(message string) bool {
+	switch message {
+	case "[Remoting][Getty] protocolConfig not found in URL attributes",
+		`[Registry][Nacos] invalid weight value "0", using default 1.0, err=<nil>`,
+		"[Triple][Server] server serve failed, err=http: Server closed":
+		return true
+	}
+	return strings.HasPrefix(message, "client{peer:") && strings.HasSuffix(message, "} goroutine exit now.")
+}
+
+// DropFalseWarningsOfProviders makes dubbo-go call DropFalseWarnings before each export. It uses the
+// proxy factory, because no post-processor sees the export of the metadata service.
+func DropFalseWarningsOfProviders() {
+	factory := extension.GetProxyFactory(constant.DefaultKey)
+	extension.SetProxyFactory(constant.DefaultKey, func(...proxy.Option) proxy.ProxyFactory {
+		DropFalseWarnings()
+		return factory
+	})
+}
+
+var loggerMu sync.Mutex // held while dubbo-go's logger is replaced
+
+// DropFalseWarnings adds the filter to dubbo-go's current logger if that is a zap logger without
+// it. Each new instance of dubbo-go replaces the logger.
+func DropFalseWarnings() {
+	loggerMu.Lock()
+	defer loggerMu.Unlock()
+	current, ok := logger.GetLogger().(*logger.DubboLogger)
+	if !ok {
+		return
+	}
+	sugared, ok := current.Logger.(*zap.SugaredLogger)
+	if !ok {
+		return
+	}
+	if _, done := sugared.Desugar().Core().(filteredCore); done {
+		return
+	}
+	filtered := sugared.Desugar().WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core { return filteredCore{c} }))
+	// dubbo-go reads its logger without a lock. The type must stay the same, so that only one word
+	// of the interface value changes.
+	current.Logger = filtered.Sugar()
+}
+
+type filteredCore struct{ zapcore.Core }
+
+// Check implements zapcore.Core.
+func (c filteredCore) Check(e zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
+	if IsFalseWarning(e.Message) {
+		return checked
+	}
+	return c.Core.Check(e, checked)
+}
