@@ -7,7 +7,7 @@
 #   sh roles.sh viewer   grafana PASSWORD      # bluegreen metrics, get, status
 #
 # NAMESPACE has the rules (default: public), REGISTRY_NAMESPACE the instances (default: the
-# same), GROUP is BLUEGREEN_NACOS_GROUP (default: BLUE_GREEN).
+# same), GROUP is BLUE_GREEN_NACOS_GROUP (default: BLUE_GREEN).
 #
 # The console of Nacos 3 gives rights for whole namespaces only; its API gives them by group
 # and name. `bluegreen registry guard` and `restore` need an administrator of Nacos.
@@ -60,6 +60,7 @@ service)
 	may rw "$registry:*:naming/*" \
 		"$registry:mapping:config/*" \
 		"$registry:dubbo:config/*" \
+		"$registry:DEFAULT_GROUP:config/*:[0-9a-f]+" \
 		"$registry:[0-9a-f]*:config/*"               # instances, and what Dubbo writes down of applications
 	;;
 operator)

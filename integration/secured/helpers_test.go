@@ -42,7 +42,7 @@ func open(t *testing.T, cfg sdknacos.Config) *sdknacos.Nacos {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		defer cancel()
 		if err := n.Close(ctx); err != nil {
 			t.Error(err)

@@ -8,8 +8,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
 func TestMain(m *testing.M) {
+	dubbotest.Main()
 	os.Exit(loopback.Main(m, nacos.Prepare, rocketmq.Prepare))
 }

@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
@@ -34,18 +33,17 @@ func grant(t *testing.T, s *nacos.Server, kind, user string) sdknacos.Config {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %v\n%s", cmd.Args, err, out)
 	}
-	return sdknacos.Config{Address: s.Addr(), Group: rolesGroup, Username: user, Password: password, Logger: slog.New(slog.DiscardHandler)}
+	return sdknacos.Config{Address: s.Addr(), Group: rolesGroup, Username: user, Password: password, Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler)}
 }
 
-// TestRoles checks that each role of deploy/nacos/roles.sh has the permissions that it needs, and
+// roles checks that each role of deploy/nacos/roles.sh has the permissions that it needs, and
 // that a service cannot change the rules.
-func TestRoles(t *testing.T) {
-	t.Parallel()
-	s := nacos.RunT(t, nacos.Options{}.WithLogin(time.Hour))
+func roles(t *testing.T, w *securedServer) {
+	s := w.server
 	operator, service, viewer := grant(t, s, "operator", "ann"), grant(t, s, "service", "order"), grant(t, s, "viewer", "grafana")
 	desk, process, looks := open(t, operator), open(t, service), open(t, viewer)
 	publish(t, desk, checkout(1, "order"))
-	reads(t, service)
+	client := reads(t, service)
 	eventually.True(t, "the operator sees the report of the process", func() bool {
 		all, err := desk.Agents(t.Context())
 		if err != nil {
@@ -55,6 +53,9 @@ func TestRoles(t *testing.T) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()
+	if err := client.Shutdown(ctx); err != nil {
+		t.Errorf("a process stops: %v", err)
+	}
 	for _, id := range []string{"bluegreen.goodbye.3", "bluegreen.units.risk.0"} {
 		if err := process.Publish(ctx, id, "a note", ""); err != nil {
 			t.Errorf("a process writes %s: %v", id, err)
@@ -71,6 +72,7 @@ func TestRoles(t *testing.T) {
 	}
 	t.Run("registry", func(t *testing.T) { registers(t, service, operator) })
 	t.Run("jobs", func(t *testing.T) { runsJobs(t, service, operator) })
+	t.Run("release", func(t *testing.T) { releases(t, grant(t, s, "service", "seat"), operator) })
 }
 
 // runsJobs checks that two processes can share members and claims, and receive notifications.
@@ -139,7 +141,7 @@ func coordinator(t testing.TB, cfg sdknacos.Config) *jobnacos.Coordinator {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		defer cancel()
 		if err := c.Close(ctx); err != nil {
 			t.Error(err)

@@ -2,6 +2,7 @@ package secured
 
 import (
 	"encoding/json"
+	"errors"
 	"io"
 	"log/slog"
 	"net"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -33,16 +35,16 @@ type securedServer struct {
 	nacos  *sdknacos.Nacos
 }
 
-func newSecuredServer(t *testing.T) *securedServer {
+func newSecuredServer(t *testing.T, ttl time.Duration) *securedServer {
 	t.Helper()
 	w := &securedServer{files: tlstest.New(t)}
 	const tls = "nacos.remote.server.rpc.tls."
 	w.server = nacos.RunT(t, nacos.Options{Properties: map[string]string{
 		tls + "enableTls": "true", tls + "compatibility": "true",
 		tls + "certChainFile": "file:" + w.files.ServerCert, tls + "certPrivateKey": "file:" + w.files.ServerKey,
-	}}.WithLogin(tokenTTL))
+	}}.WithLogin(ttl))
 	w.admin = sdknacos.Config{
-		Address: w.server.Addr(), Username: nacos.Admin, Password: nacos.AdminPassword, Logger: slog.New(slog.DiscardHandler),
+		Address: w.server.Addr(), Username: nacos.Admin, Password: nacos.AdminPassword, Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler),
 	}
 	w.nacos = open(t, w.admin)
 	publish(t, w.nacos, checkout(1, "order"))
@@ -70,10 +72,10 @@ func (w *securedServer) own() constant.TLSConfig {
 
 func TestSecured(t *testing.T) {
 	t.Parallel()
-	w := newSecuredServer(t)
+	w := newSecuredServer(t, time.Hour)
 	for name, test := range map[string]func(*testing.T, *securedServer){
 		"wrong password": wrongPassword, "no user": noUser, "wrong namespace": wrongNamespace,
-		"TLS of the server": tlsOfServer, "TLS before the server": tlsBefore, "another CA": anotherCA, "token is renewed": renewal,
+		"TLS of the server": tlsOfServer, "TLS before the server": tlsBefore, "another CA": anotherCA, "roles": roles,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -137,6 +139,9 @@ func noUser(t *testing.T, w *securedServer) {
 	if list, err := open(t, cfg).Agents(t.Context()); err == nil {
 		t.Errorf("Agents = %v without an error, though the server refuses to list them", list)
 	}
+	if list, err := coordinator(t, cfg).Members(t.Context(), "billing"); err == nil {
+		t.Errorf("Members = %v without an error, though the server refuses to list them", list)
+	}
 }
 
 // wrongNamespace covers a namespace that does not exist. Nacos does not report this and returns no
@@ -156,9 +161,10 @@ func reads(t *testing.T, cfg sdknacos.Config) *sdk.Client {
 	client := follow(t, cfg)
 	eventually.True(t, "the rules are read", func() bool { return client.Rules().Channel("checkout") != nil })
 	eventually.True(t, "it has reported", func() bool { return client.Stats().Reports > 0 })
-	if l := client.Links(); l.Source.Err != nil || l.Reporter.Err != nil {
-		t.Errorf("links %+v, want them well", l)
-	}
+	eventually.NoError(t, "both links work", func() error {
+		l := client.Links()
+		return errors.Join(l.Source.Err, l.Reporter.Err)
+	})
 	return client
 }
 
@@ -187,13 +193,19 @@ func anotherCA(t *testing.T, w *securedServer) {
 	}
 }
 
-// renewal checks that a client can still read after its first token has expired.
-func renewal(t *testing.T, w *securedServer) {
-	client := reads(t, w.admin)
-	token := login(t, w)
-	if code := ask(t, w, token); code != http.StatusOK {
-		t.Fatalf("status %d with a new token, want 200", code)
+// TestTokenIsRenewed checks that a client can still read after its first token has expired.
+func TestTokenIsRenewed(t *testing.T) {
+	if !soak.On() {
+		t.Skipf("needs a server with short-lived tokens; %s=1 starts it", soak.Env)
 	}
+	t.Parallel()
+	w := newSecuredServer(t, tokenTTL)
+	client := reads(t, w.admin)
+	var token string
+	eventually.True(t, "a new token is valid", func() bool {
+		token = login(t, w)
+		return ask(t, w, token) == http.StatusOK
+	})
 	began := time.Now()
 	eventually.True(t, "two lifetimes have passed", func() bool { return time.Since(began) > 2*tokenTTL+2*time.Second })
 	if code := ask(t, w, token); code != http.StatusForbidden {
