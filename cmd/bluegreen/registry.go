@@ -32,7 +32,7 @@ type guardFlags struct {
 	records          []string
 	colors           colorFlags
 	admin            string
-	poll             time.Duration
+	poll, wait       time.Duration
 	fullWeight       int
 	neutral, release bool
 	force            bool
@@ -73,6 +73,7 @@ says what does not work without the SDK.`,
 	flags.IntVar(&f.fullWeight, "full-weight", registry.FullWeight, "weight of the larger share, 1 to 10000")
 	flags.BoolVar(&f.neutral, "allow-neutral", false, "accept instances without a colour; they are never drained")
 	flags.BoolVar(&f.release, "release", false, "restore the instances' own values, and end")
+	flags.DurationVar(&f.wait, "wait", 0, "with --release: time that Nacos needs to remove an edit")
 	flags.BoolVar(&f.force, "force", false, "with --release: even if the service is in an active channel")
 	return cmd
 }
@@ -200,10 +201,9 @@ func (a *app) releaseGuarded(ctx context.Context, f guardFlags) error {
 	if len(edited) == 0 {
 		return nil
 	}
-	if err := target.forget(edited); err != nil {
-		return fmt.Errorf("the instances are as before, but Nacos remembers the edits: %w", err)
+	if err := a.expireEdits(ctx, target, edited, f.wait); err != nil {
+		return fmt.Errorf("the instances are as before, but Nacos may remember the edits; run registry restore: %w", err)
 	}
-	a.printf("Nacos forgets these edits within %s\n", forgetTime)
 	return nil
 }
 

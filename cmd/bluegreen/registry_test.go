@@ -58,6 +58,20 @@ func (s *safeBuffer) String() string {
 	return s.b.String()
 }
 
+// trigger is a buffer that calls a function when a command prints a text.
+type trigger struct {
+	safeBuffer
+	text string
+	do   func()
+}
+
+func (w *trigger) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte(w.text)) {
+		w.do()
+	}
+	return w.safeBuffer.Write(p)
+}
+
 // A service without the SDK takes part in a release. Afterwards its instances are restored.
 func TestGuardOverNacos(t *testing.T) { apart(t, testGuardOverNacos) }
 
@@ -119,7 +133,12 @@ func testGuardOverNacos(t *testing.T) {
 	stop()
 	guarding.Wait()
 	is("finished", "10.0.0.1", true, 100, "blue")
-	must("registry guard order --release --record " + record)
+	// The provider registers again while the command waits, as it does after a reconnect.
+	out := &trigger{text: "Nacos forgets", do: func() { again(1) }}
+	line := "registry guard order --release --wait 1ms --record " + record + " --nacos " + srv.Addr()
+	if code := Run(t.Context(), Streams{Out: out, Err: out}, strings.Fields(line)); code != exitOK || !strings.Contains(out.String(), out.text) {
+		t.Fatalf("bluegreen %s: exit %d\n%s", line, code, out.String())
+	}
 	is("released", "10.0.0.1", true, 1, "")
 	for _, i := range srv.Instances("", record) {
 		if i.Metadata[guard.KeyGuard] != "" || i.Metadata["weight"] != "100" || i.Metadata["zone"] == "" {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -52,7 +53,6 @@ func (a *app) restore(ctx context.Context, service string, f restoreFlags) error
 		f.records = []string{service}
 	}
 	edited := map[string][]guard.Instance{}
-	total := 0
 	for _, record := range f.records {
 		list, err := api.List(ctx, target.RegistryGroup, record)
 		if err != nil {
@@ -61,19 +61,32 @@ func (a *app) restore(ctx context.Context, service string, f restoreFlags) error
 		edited[record] = slices.DeleteFunc(list, func(i guard.Instance) bool {
 			return len(f.instances) > 0 && !slices.Contains(f.instances, i.Address())
 		})
-		total += len(edited[record])
 	}
-	if total == 0 {
+	if countInstances(edited) == 0 {
 		return usagef("no such instance is registered under %q", f.records)
 	}
+	return a.expireEdits(ctx, target, edited, f.wait)
+}
+
+// expireEdits makes Nacos forget the edits of instances, waits, and repeats the request. The
+// repetition makes Nacos build its lists again. It also covers an instance that has registered
+// again during the wait, which cancels the first request.
+func (a *app) expireEdits(ctx context.Context, target Target, edited map[string][]guard.Instance, wait time.Duration) error {
 	if err := target.forget(edited); err != nil {
 		return err
 	}
-	a.printf("%d instances: Nacos forgets their edits within %s\n", total, f.wait)
-	if !pause.For(ctx, f.wait) {
+	a.printf("%d instances: Nacos forgets their edits within %s\n", countInstances(edited), cmp.Or(wait, forgetTime))
+	if !pause.For(ctx, wait) {
 		return context.Cause(ctx)
 	}
-	return target.forget(edited) // Nacos builds its lists again when a service changes
+	return target.forget(edited)
+}
+
+func countInstances(byRecord map[string][]guard.Instance) (n int) {
+	for _, list := range byRecord {
+		n += len(list)
+	}
+	return n
 }
 
 // forget makes Nacos forget the edits of instances, by record.

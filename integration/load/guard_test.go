@@ -3,6 +3,8 @@ package load_test
 import (
 	"context"
 	"log/slog"
+	"net/http"
+	"os/exec"
 	"slices"
 	"testing"
 	"time"
@@ -11,7 +13,9 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -43,6 +47,31 @@ func (f *fleet) plain(ip string, metadata map[string]string) (deregister func(),
 	}, register
 }
 
+// batch registers two blue ports in one request, in another cluster than DEFAULT. The returned
+// function registers them again with another weight.
+func (f *fleet) batch(ip string) (register func(weight float64)) {
+	f.t.Helper()
+	c, err := f.open(f.config())
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	register = func(weight float64) {
+		f.t.Helper()
+		p := vo.BatchRegisterInstanceParam{ServiceName: guarded}
+		for _, port := range []uint64{20880, 20881} {
+			p.Instances = append(p.Instances, vo.RegisterInstanceParam{
+				Ip: ip, Port: port, ClusterName: "east", Weight: weight, Enable: true, Healthy: true, Ephemeral: true,
+				Metadata: map[string]string{"side": "blue", "weight": "0"},
+			})
+		}
+		if ok, err := c.BatchRegisterInstance(p); !ok || err != nil {
+			f.t.Fatalf("register %s: %t, %v", ip, ok, err)
+		}
+	}
+	register(2.5)
+	return register
+}
+
 // seen returns the addresses that a caller receives.
 func (f *fleet) seen(watch func() ([]model.Instance, error)) (ips []string) {
 	list, err := watch()
@@ -57,37 +86,39 @@ func (f *fleet) seen(watch func() ([]model.Instance, error)) (ips []string) {
 }
 
 // TestGuardedServiceFollows drains one colour of a service without the SDK. Then it checks that a
-// release of the service removes all changes of the guards.
+// release of the service removes all changes of the guards. Blue includes a batch registration in a
+// second cluster.
 func TestGuardedServiceFollows(t *testing.T) {
+	t.Parallel()
 	f := &fleet{t: t, server: nacos.Shared(t)}
 	deregister, register := f.plain("10.0.0.1", map[string]string{"side": "blue", "weight": "0"})
 	f.plain("10.0.0.2", map[string]string{"side": "green", "weight": "0"})
-	caller, err := f.open(f.config())
+	registerBatch := f.batch("10.0.0.3")
+	caller, err := naming.Open(f.config())
 	if err != nil {
 		t.Fatal(err)
 	}
-	watch := func() ([]model.Instance, error) {
-		return caller.SelectAllInstances(vo.SelectAllInstancesParam{ServiceName: guarded})
-	}
+	t.Cleanup(caller.Close)
+	watch := func() ([]model.Instance, error) { return caller.Instances("", guarded) }
 	sees := func(what string, ips ...string) {
 		t.Helper()
 		eventually.True(f.t, what, func() bool { return slices.Equal(f.seen(watch), ips) })
 	}
-	sees("both are there", "10.0.0.1", "10.0.0.2")
+	sees("all are there", "10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.3")
 	source, err := sdk.NewMemorySource()
 	if err != nil {
 		t.Fatal(err)
 	}
 	f.rules = source
-	api, err := guard.NewAdmin(guard.AdminConfig{Addresses: []string{f.server.Addr()}})
+	api, err := guard.NewAdmin(guard.AdminConfig{Addresses: []string{f.server.Addr()}, Client: &http.Client{Timeout: eventually.Limit}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	f.publishStage(sdk.Full, 1)
 	guards := f.guard(api)
-	eventually.True(f.t, "both are coloured and weighted", func() bool {
+	eventually.True(f.t, "all are coloured and weighted", func() bool {
 		list, _ := watch()
-		return len(list) == 2 && !slices.ContainsFunc(list, func(i model.Instance) bool {
+		return len(list) == 4 && !slices.ContainsFunc(list, func(i model.Instance) bool {
 			return i.Weight != 100 || i.Metadata["weight"] != "100" || i.Metadata[registry.KeyColor] != i.Metadata["side"]
 		})
 	})
@@ -95,17 +126,50 @@ func TestGuardedServiceFollows(t *testing.T) {
 	sees("blue is drained", "10.0.0.2")
 	deregister()
 	register()
-	eventually.True(f.t, "who is back within a minute is born drained", func() bool {
+	eventually.True(f.t, "an instance that returns within a minute is born drained", func() bool {
 		list, err := api.List(t.Context(), "", guarded)
-		return err == nil && len(list) == 2 && !slices.ContainsFunc(list, func(i guard.Instance) bool { return i.IP == "10.0.0.1" && i.Enabled })
+		return err == nil && len(list) == 4 && !slices.ContainsFunc(list, func(i guard.Instance) bool { return i.IP == "10.0.0.1" && i.Enabled })
 	})
 	for i, g := range guards {
-		if got, want := g.Writes(), int64(2-i); got > want+1 { // the instance that has returned may need one more
+		if got, want := g.Writes(), []int64{7, 1}[i]; got > 2*want { // the guard repeats an edit once if the server is slow
 			t.Errorf("%s: %d edits, want about %d", sdk.Colors[i], got, want)
 		}
 		if err := g.Shutdown(context.Background()); err != nil {
 			t.Error(err)
 		}
+	}
+	f.release(api)
+	eventually.True(f.t, "handed back", func() bool {
+		list, _ := watch()
+		return len(list) == 4 && !slices.ContainsFunc(list, func(i model.Instance) bool {
+			_, ours := i.Metadata[guard.KeyGuard]
+			return ours || i.Weight != 2.5 || i.Metadata["weight"] != "0" || i.Metadata[registry.KeyColor] != ""
+		})
+	})
+	if soak.On() {
+		eventually.True(t, "the provider's own weight applies again", func() bool {
+			registerBatch(7)
+			list, _ := watch()
+			return len(list) == 4 && !slices.ContainsFunc(list, func(i model.Instance) bool { return i.ClusterName == "east" && i.Weight != 7 })
+		})
+	}
+}
+
+// release restores the instances. The long form uses the command, which also waits until Nacos has
+// forgotten the edits.
+func (f *fleet) release(api *guard.Admin) {
+	t := f.t
+	t.Helper()
+	if soak.On() {
+		exe, err := command.Path()
+		if err != nil {
+			t.Fatal(err)
+		}
+		out, err := exec.CommandContext(t.Context(), exe, "registry", "guard", guarded, "--release", "--wait", "70s", "--nacos", f.server.Addr()).CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		return
 	}
 	list, err := api.List(t.Context(), "", guarded)
 	if err != nil {
@@ -116,13 +180,6 @@ func TestGuardedServiceFollows(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually.True(f.t, "handed back", func() bool {
-		list, _ := watch()
-		return len(list) == 2 && !slices.ContainsFunc(list, func(i model.Instance) bool {
-			_, ours := i.Metadata[guard.KeyGuard]
-			return ours || i.Weight != 2.5 || i.Metadata["weight"] != "0" || i.Metadata[registry.KeyColor] != ""
-		})
-	})
 }
 
 // guard starts one guard for each colour.

@@ -2,6 +2,7 @@ package load_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -20,14 +21,17 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
+var processes = soak.Pick(10, 50)
+
 const (
-	processes   = 50
 	subscribers = 5
 	service     = "load-order"
 )
@@ -38,11 +42,13 @@ type counting struct {
 
 	mu     sync.Mutex
 	writes []time.Time
+	last   vo.RegisterInstanceParam
+	checks int // reads of the registry that could have led to a repair of the last write
 }
 
 func (c *counting) RegisterInstance(p vo.RegisterInstanceParam) (bool, error) {
 	c.mu.Lock()
-	c.writes = append(c.writes, time.Now())
+	c.writes, c.last, c.checks = append(c.writes, time.Now()), p, 0
 	c.mu.Unlock()
 	return c.INamingClient.RegisterInstance(p)
 }
@@ -51,6 +57,30 @@ func (c *counting) all() []time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.writes)
+}
+
+// repairDelay is the time after a write from which a process repairs a record that differs.
+const repairDelay = 3 * time.Second
+
+// currentReader hides lists that do not contain the last write yet. With a slow server, the process
+// would otherwise be right to write again.
+type currentReader struct {
+	registry.Reader
+	writer *counting
+}
+
+func (r currentReader) Instances(group, service string) ([]model.Instance, error) {
+	list, err := r.Reader.Instances(group, service)
+	c := r.writer
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !slices.ContainsFunc(list, func(i model.Instance) bool { return i.Port == c.last.Port && i.Weight == c.last.Weight }) {
+		return nil, errors.Join(err, errors.New("the list is outdated"))
+	}
+	if time.Since(c.writes[len(c.writes)-1]) > repairDelay {
+		c.checks++
+	}
+	return list, nil
 }
 
 // fleet contains the processes of one service on one Nacos.
@@ -66,7 +96,7 @@ type fleet struct {
 
 func (f *fleet) config() ([]constant.ServerConfig, constant.ClientConfig) {
 	return []constant.ServerConfig{*constant.NewServerConfig(f.server.Host(), uint64(f.server.Port()))}, constant.ClientConfig{
-		TimeoutMs: 10000, NotLoadCacheAtStart: true, UpdateCacheWhenEmpty: true, LogLevel: "error", UpdateThreadNum: 1,
+		TimeoutMs: uint64(eventually.Limit.Milliseconds()), NotLoadCacheAtStart: true, UpdateCacheWhenEmpty: true, LogLevel: "error", UpdateThreadNum: 1,
 		LogDir: tempdir.New(f.t), CacheDir: tempdir.New(f.t), DisableUseSnapShot: true,
 	}
 }
@@ -74,7 +104,7 @@ func (f *fleet) config() ([]constant.ServerConfig, constant.ClientConfig) {
 func (f *fleet) open(servers []constant.ServerConfig, client constant.ClientConfig) (naming_client.INamingClient, error) {
 	c, err := clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &client, ServerConfigs: servers})
 	if err == nil {
-		f.t.Cleanup(c.CloseClient)
+		f.t.Cleanup(func() { naming.OneByOne(c.CloseClient) })
 	}
 	return c, err
 }
@@ -121,8 +151,12 @@ func (f *fleet) start(i int) {
 		return
 	}
 	c := &counting{INamingClient: inner}
+	reader := registry.WithReader(func() (registry.Reader, error) {
+		r, err := naming.Open(servers, cfg)
+		return currentReader{r, c}, err
+	})
 	if _, err := registry.Follow(client, c, []vo.RegisterInstanceParam{{ServiceName: service, Ip: "10.0.0.1", Port: uint64(20000 + i)}},
-		registry.WithServers(servers, cfg), registry.WithReconcileInterval(2*time.Second), registry.WithFarewell(0)); err != nil {
+		reader, registry.WithReconcileInterval(soak.Pick(500*time.Millisecond, 2*time.Second)), registry.WithFarewell(0)); err != nil {
 		f.t.Error(err)
 		return
 	}
@@ -203,13 +237,14 @@ const (
 // TestOneWritePerRecord changes the larger share, so that every record changes, and counts the
 // writes on the server.
 func TestOneWritePerRecord(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t)
 	f.subscribe()
 	eventually.True(f.t, "all are registered", func() bool {
 		list, err := f.server.AdminList(t.Context(), "DEFAULT_GROUP", service)
 		return err == nil && len(list) == processes
 	})
-	f.quiet()
+	f.awaitChecked()
 	shares := [][2]int{{1, 3}, {3, 1}}
 	for i, jitter := range []time.Duration{0, 2 * time.Second} {
 		t.Run(fmt.Sprint("jitter ", jitter), func(t *testing.T) {
@@ -218,7 +253,7 @@ func TestOneWritePerRecord(t *testing.T) {
 			began := time.Now()
 			f.publish(shares[i][0], shares[i][1], jitter)
 			eventually.True(f.t, "every record says what the rules say", func() bool { return f.follows(shares[i][0], shares[i][1]) })
-			f.quiet()
+			f.awaitChecked()
 			all := f.writes()[before:]
 			if len(all) != processes {
 				t.Errorf("%d writes, want %d, one for each record", len(all), processes)
@@ -251,17 +286,16 @@ func (f *fleet) follows(blue, green int) bool {
 	return true
 }
 
-// quietTime is longer than a reconcile interval and the check that follows a write.
-const quietTime = 7 * time.Second
-
-// quiet waits until there were no writes for quietTime.
-func (f *fleet) quiet() {
+// awaitChecked waits until each process has compared its record with the registry three times
+// without another write, and the server has logged all writes.
+func (f *fleet) awaitChecked() {
 	f.t.Helper()
-	n, since := len(f.writes()), time.Now()
-	eventually.True(f.t, "no more writes", func() bool {
-		if now := len(f.writes()); now != n {
-			n, since = now, time.Now()
-		}
-		return time.Since(since) > quietTime
-	})
+	for _, c := range f.naming {
+		eventually.True(f.t, "no more writes", func() bool {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			return c.checks >= 3
+		})
+	}
+	eventually.True(f.t, "the server logs the writes", func() bool { return f.logged("naming-server.log", writeLine) >= len(f.writes()) })
 }

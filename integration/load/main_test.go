@@ -6,10 +6,17 @@ import (
 	"os"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/integration/internal/program"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
+const command = program.Command("cmd/bluegreen")
+
 func TestMain(m *testing.M) {
+	if soak.On() {
+		os.Exit(loopback.Shared(m, nacos.Prepare, command.Build))
+	}
 	os.Exit(loopback.Shared(m, nacos.Prepare))
 }
