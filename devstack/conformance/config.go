@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/config_client"
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 )
 
@@ -174,14 +175,23 @@ func (s *suite) configSearch(t *testing.T) {
 	for _, suffix := range []string{".a", ".b", ".c"} {
 		publish(t, c, configGroup, prefix+suffix, "content"+suffix)
 	}
-	search := func(kind, dataID string, size int) []string {
+	search := func(kind, dataID string, size, total int) []string {
 		page, err := c.SearchConfig(vo.SearchConfigParam{Search: kind, DataId: dataID, Group: configGroup, PageNo: 1, PageSize: size})
 		if err != nil {
 			t.Fatalf("search %s %s: %v", kind, dataID, err)
 		}
+		if pages := (total + size - 1) / size; page.TotalCount != total || page.PageNumber != 1 || page.PagesAvailable != pages {
+			t.Errorf("search %s %s: got %+v, want page 1 of %d with a total of %d", kind, dataID, page, pages, total)
+		}
 		var ids []string
 		for _, item := range page.PageItems {
-			ids = append(ids, strings.TrimPrefix(item.DataId, prefix))
+			suffix := strings.TrimPrefix(item.DataId, prefix)
+			ids = append(ids, suffix)
+			// With Nacos 3, the client leaves Group, Content and Tenant empty.
+			want := model.ConfigItem{Id: item.Id, DataId: prefix + suffix, Md5: digest("content" + suffix)}
+			if item != want || item.Id == "" {
+				t.Errorf("search %s %s: got %+v, want %+v with an ID", kind, dataID, item, want)
+			}
 		}
 		slices.Sort(ids)
 		return ids
@@ -196,11 +206,11 @@ func (s *suite) configSearch(t *testing.T) {
 		{"blur", "*" + strings.TrimPrefix(prefix, "search") + ".c", []string{".c"}},
 		{"blur", prefix + ".x*", nil},
 	} {
-		if got := search(tc.kind, tc.dataID, 10); !slices.Equal(got, tc.want) {
+		if got := search(tc.kind, tc.dataID, 10, len(tc.want)); !slices.Equal(got, tc.want) {
 			t.Errorf("search %s %s: got %q, want %q", tc.kind, tc.dataID, got, tc.want)
 		}
 	}
-	if got := search("blur", prefix+"*", 2); len(got) != 2 {
+	if got := search("blur", prefix+"*", 2, 3); len(got) != 2 {
 		t.Errorf("search with pages of two: got %q, want two", got)
 	}
 }

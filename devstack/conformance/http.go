@@ -36,8 +36,26 @@ func (s *suite) httpAnswers(t *testing.T) {
 	}
 	id, svc := s.name("http"), s.service("http")
 	in := instance{ip: "10.0.0.1", port: 20000, weight: 2, meta: map[string]string{"a": "b"}}
+	svc.Group = s.name("http-group") // the lists of services contain only this one
 	register(t, s.namingClient(t, ""), svc, in)
 	s.waitAdmin(t, svc, in.record())
+	for _, a := range answers(id, svc) {
+		want := strings.NewReplacer("SGROUP", svc.Group, "GROUP", configGroup, "SERVICE", svc.Name, "ID", id, "PATH", "/nacos"+a.path).Replace(a.body)
+		eventuallyNone(t, a.method+" "+a.path, func() string { // reads may lag behind writes
+			status, got := s.ask(t, a)
+			if status != a.status || !sameAnswer(got, want) {
+				return fmt.Sprintf("got %d %s\nwant %d %s", status, got, a.status, want)
+			}
+			return ""
+		})
+	}
+}
+
+// answers returns requests for a config and a registered service, in the order of their use. It
+// omits the routes in which the devstack differs on purpose: the login accepts every user, the state
+// describes the devstack, and the console's routes need no port of their own.
+func answers(id string, svc Service) []answer {
+	old := url.Values{"dataId": {id}, "group": {configGroup}}
 	config := url.Values{"namespaceId": {"public"}, "groupName": {configGroup}, "dataId": {id}}
 	with := func(v url.Values, more ...string) url.Values {
 		all := maps.Clone(v)
@@ -55,7 +73,7 @@ func (s *suite) httpAnswers(t *testing.T) {
 			"metadata":{"a":"b"},"instanceHeartBeatInterval":5000,"instanceHeartBeatTimeOut":15000,"ipDeleteTimeout":30000`
 		gone = `{"timestamp":"any","status":410,"error":"Gone","path":"PATH"}`
 	)
-	for _, a := range []answer{
+	return []answer{
 		{"POST", "/v3/admin/cs/config", with(config, "content", "a=b&c"), "", 200, done},
 		{"GET", "/v3/admin/cs/config/list", with(config, "search", "accurate", "pageNo", "1", "pageSize", "5"), "", 200,
 			`{"code":0,"message":"success","data":{"totalCount":1,"pageNumber":1,"pagesAvailable":1,"pageItems":[{` + item + `}]}}`},
@@ -63,11 +81,15 @@ func (s *suite) httpAnswers(t *testing.T) {
 			"content":"a=b&c","desc":null,"encryptedDataKey":"","createUser":null,"createIp":"any","configTags":null}}`},
 		{"POST", "/v3/admin/cs/config", with(config, "content", "x"), "wrong", 500,
 			`{"code":20005,"message":"resource conflict","data":"Cas publish fail, server md5 may have changed."}`},
-		{"GET", "/v1/cs/configs", url.Values{"dataId": {id}, "group": {configGroup}}, "", 200, "a=b&c"},
+		{"GET", "/v1/cs/configs", old, "", 200, "a=b&c"},
 		{"GET", "/v1/cs/configs", url.Values{"dataId": {id}, "group": {configGroup}, "search": {"accurate"}, "pageNo": {"1"}, "pageSize": {"5"}}, "", 410, gone},
 		{"DELETE", "/v3/admin/cs/config", config, "", 200, done},
 		{"GET", "/v3/admin/cs/config", config, "", 404, `{"code":20004,"message":"resource not found","data":"Config not exist, please publish Config first."}`},
-		{"GET", "/v1/cs/configs", url.Values{"dataId": {id}, "group": {configGroup}}, "", 404, "config data not exist"},
+		{"GET", "/v1/cs/configs", old, "", 404, "config data not exist"},
+		{"POST", "/v3/admin/cs/config", config, "", 400, `{"code":10000,"message":"parameter missing","data":"Required parameter 'content' type String is not present"}`},
+		{"POST", "/v1/cs/configs", with(old, "content", "x"), "", 200, "true"},
+		{"POST", "/v1/cs/configs", with(old, "content", "y"), "wrong", 500, "false"},
+		{"DELETE", "/v1/cs/configs", old, "", 200, "true"},
 
 		{"GET", "/v3/admin/ns/instance/list", record, "", 200, `{"code":0,"message":"success","data":[` + host + `}]}`},
 		{"GET", "/v3/admin/ns/instance/list", missing, "", 404, `{"code":30000,"message":"server error","data":"service SGROUP@@noneSERVICE is not found!"}`},
@@ -81,15 +103,18 @@ func (s *suite) httpAnswers(t *testing.T) {
 		{"PUT", "/v1/ns/instance", with(record, "ip", "10.0.0.1", "port", "1"), "", 410, gone},
 		{"GET", "/v3/admin/ns/ops/metrics", nil, "", 200, `{"code":0,"message":"success","data":{"status":"UP"}}`},
 		{"GET", "/v3/admin/core/state/readiness", nil, "", 200, `{"code":0,"message":"success","data":"ok"}`},
-	} {
-		want := strings.NewReplacer("SGROUP", svc.Group, "GROUP", configGroup, "SERVICE", svc.Name, "ID", id, "PATH", "/nacos"+a.path).Replace(a.body)
-		eventuallyNone(t, a.method+" "+a.path, func() string { // reads may lag behind writes
-			status, got := s.ask(t, a)
-			if status != a.status || !sameAnswer(got, want) {
-				return fmt.Sprintf("got %d %s\nwant %d %s", status, got, a.status, want)
-			}
-			return ""
-		})
+		{"GET", "/v3/admin/core/state/liveness", nil, "", 200, `{"code":0,"message":"success","data":"ok"}`},
+		{"GET", "/v1/ns/operator/metrics", nil, "", 200, `{"status":"UP"}`},
+		{"GET", "/v1/ns/service/list", with(record, "pageNo", "1", "pageSize", "5"), "", 200, `{"count":1,"doms":["SERVICE"]}`},
+		{"GET", "/v1/ns/instance/list", record, "", 200, `{"name":"SGROUP@@SERVICE","groupName":"SGROUP","clusters":"","cacheMillis":10000,
+			"hosts":[` + host + `}],"lastRefTime":"any","checksum":"","allIps":false,"reachProtectionThreshold":false,"valid":true}`},
+		{"GET", "/v3/admin/ns/service", record, "", 200, `{"code":0,"message":"success","data":{"namespaceId":"public","serviceName":"SERVICE","groupName":"SGROUP",
+			"clusterMap":{"DEFAULT":{"clusterName":"DEFAULT","healthChecker":{"type":"TCP"},"healthyCheckPort":80,"useInstancePortForCheck":true,"metadata":{},"hosts":null}},
+			"metadata":{},"protectThreshold":0,"selector":{"type":"none","contextType":"NONE"},"ephemeral":true}}`},
+		{"GET", "/v3/admin/ns/service/list", url.Values{"groupNameParam": {svc.Group}, "pageNo": {"1"}, "pageSize": {"5"}}, "", 200,
+			`{"code":0,"message":"success","data":{"totalCount":1,"pageNumber":1,"pagesAvailable":1,"pageItems":[
+			{"name":"SERVICE","groupName":"SGROUP","clusterCount":1,"ipCount":1,"healthyInstanceCount":1,"triggerFlag":"false"}]}}`},
+		{"PUT", "/v3/admin/ns/instance", with(record, "ip", "10.0.0.1", "port", "20000"), "", 200, `{"code":0,"message":"success","data":"ok"}`},
 	}
 }
 

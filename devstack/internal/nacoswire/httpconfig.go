@@ -108,10 +108,12 @@ func (s *Server) httpConfigs(w http.ResponseWriter, r *http.Request) {
 
 func (s *Server) httpConfigList(w http.ResponseWriter, r *http.Request) { admin(w, s.searchPage(r)) }
 
+var errNoContent = errors.New("content is empty")
+
 func (s *Server) publishForm(r *http.Request) error {
 	content := r.FormValue("content")
 	if content == "" {
-		return errors.New("content is empty")
+		return errNoContent
 	}
 	return s.configs.publish(Config{
 		Key: configKeyOf(r), Content: content, Type: contentType(r.FormValue("type")), App: r.FormValue("appName"),
@@ -121,7 +123,7 @@ func (s *Server) publishForm(r *http.Request) error {
 func (s *Server) httpPublish(w http.ResponseWriter, r *http.Request) {
 	switch err := s.publishForm(r); {
 	case errors.Is(err, errCAS):
-		http.Error(w, err.Error(), http.StatusInternalServerError)
+		http.Error(w, "false", http.StatusInternalServerError)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	default:
@@ -147,6 +149,8 @@ func (s *Server) httpAdminPublish(w http.ResponseWriter, r *http.Request) {
 	switch err := s.publishForm(r); {
 	case errors.Is(err, errCAS):
 		writeJSON(w, http.StatusInternalServerError, result{Code: adminConflict, Message: "resource conflict", Data: err.Error()})
+	case errors.Is(err, errNoContent):
+		writeJSON(w, http.StatusBadRequest, result{Code: adminInvalid, Message: "parameter missing", Data: "Required parameter 'content' type String is not present"})
 	case err != nil:
 		adminError(w, http.StatusBadRequest, adminInvalid, err)
 	default:

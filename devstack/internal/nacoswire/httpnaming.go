@@ -71,8 +71,11 @@ func (s *Server) httpAdminEdit(w http.ResponseWriter, r *http.Request) {
 func (s *Server) httpInstances(w http.ResponseWriter, r *http.Request) {
 	healthyOnly := r.FormValue("healthyOnly") == "true"
 	info := s.naming.query(serviceKeyOf(r), r.FormValue("clusters"), healthyOnly)
-	info.Name = info.GroupName + groupSeparator + info.Name // the format of the v1 API
-	writeJSON(w, http.StatusOK, info)
+	writeJSON(w, http.StatusOK, map[string]any{
+		"name": info.GroupName + groupSeparator + info.Name, "groupName": info.GroupName, "clusters": info.Clusters,
+		"cacheMillis": info.CacheMillis, "hosts": info.Hosts, "lastRefTime": info.LastRefTime, "checksum": info.Checksum,
+		"allIps": info.AllIPs, "reachProtectionThreshold": info.ReachProtectionThreshold, "valid": info.Valid,
+	})
 }
 
 // httpAdminInstances returns all instances of one cluster, including disabled ones. Without a
@@ -102,7 +105,10 @@ func (s *Server) httpAdminService(w http.ResponseWriter, r *http.Request) {
 	}
 	clusters := map[string]any{}
 	for _, in := range all {
-		clusters[in.ClusterName] = map[string]any{"clusterName": in.ClusterName, "metadata": map[string]string{}}
+		clusters[in.ClusterName] = map[string]any{
+			"clusterName": in.ClusterName, "metadata": map[string]string{}, "hosts": nil,
+			"healthChecker": map[string]string{"type": "TCP"}, "healthyCheckPort": 80, "useInstancePortForCheck": true,
+		}
 	}
 	admin(w, map[string]any{
 		"namespaceId": k.Namespace, "groupName": k.Group, "serviceName": k.Name, "ephemeral": true, "clusterMap": clusters,
