@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -45,6 +46,7 @@ func TestPublicNamespaceOfACluster(t *testing.T) {
 	before, enough := refusals(t, s), 5
 	const documents = 8
 	var published atomic.Int64
+	longest := make([]time.Duration, documents) // of one publish; a claim of a job ends after 20 s
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	var writers sync.WaitGroup
@@ -52,11 +54,13 @@ func TestPublicNamespaceOfACluster(t *testing.T) {
 		writers.Go(func() {
 			for i, old := 0, ""; running.Err() == nil; i++ {
 				next := fmt.Sprintf("document %d, version %d", d, i)
+				began := time.Now()
 				if err := n.Swap(ctx, fmt.Sprintf("doc.%d", d), next, old); err != nil {
 					t.Errorf("%s: %v", next, err)
 					return
 				}
 				published.Add(1)
+				longest[d] = max(longest[d], time.Since(began))
 				old = next
 			}
 		})
@@ -67,7 +71,7 @@ func TestPublicNamespaceOfACluster(t *testing.T) {
 	})
 	stop()
 	writers.Wait()
-	t.Logf("%d versions published, after %d refusals", published.Load(), refusals(t, s)-before)
+	t.Logf("%d versions published, after %d refusals; the longest publish took %v", published.Load(), refusals(t, s)-before, slices.Max(longest))
 }
 
 // refusals returns the number of failed comparisons in the server's logs.
