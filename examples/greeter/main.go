@@ -19,10 +19,14 @@ import (
 	_ "dubbo.apache.org/dubbo-go/v3/imports"
 	"dubbo.apache.org/dubbo-go/v3/protocol"
 	"dubbo.apache.org/dubbo-go/v3/registry"
+	"dubbo.apache.org/dubbo-go/v3/server"
 
 	"github.com/bluegreen-go/bluegreen"
 	_ "github.com/bluegreen-go/bluegreen/rpc" // blue-green: attach dubbo-go
 )
+
+// service is the name for dubbo-go and for releases.
+const service = "greeter"
 
 // Greeter is the service.
 type Greeter struct{}
@@ -43,12 +47,12 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	app, err := bluegreen.Start("greeter") // blue-green: before dubbo-go
+	app, err := bluegreen.Start(service) // blue-green: before dubbo-go
 	if err != nil {
 		return err
 	}
 	instance, err := dubbo.NewInstance(
-		dubbo.WithName("greeter"),
+		dubbo.WithName(service),
 		dubbo.WithRegistry(registry.WithNacos(), registry.WithAddress(cmp.Or(os.Getenv("NACOS"), "127.0.0.1:8848"))),
 		dubbo.WithProtocol(protocol.WithTriple(), protocol.WithPort(port)),
 	)
@@ -59,7 +63,7 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	if err := srv.RegisterService(Greeter{}); err != nil {
+	if err := srv.RegisterService(Greeter{}, server.WithSerialization("hessian2")); err != nil {
 		return err
 	}
 	return app.Serve(srv.Serve) // blue-green: until SIGTERM, then everything stops in order

@@ -1,18 +1,24 @@
 // Package grpc contains the code that a gRPC service needs to take part in blue-green releases if
-// it registers in Nacos itself. Copy this file. Use [Receive] in the server, and a [Conn] instead
-// of the caller's *grpc.ClientConn.
+// it registers in Nacos itself. Copy this file. After bluegreen.Start, use [Receive] and [Serve] in
+// the server, and [Dial] instead of grpc.NewClient in the caller.
 package grpc
 
 import (
 	"context"
 	"net"
+	"net/netip"
 	"strconv"
 	"sync"
 
+	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
+	"github.com/bluegreen-go/bluegreen"
+	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/pick"
+	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
@@ -31,6 +37,39 @@ func Receive(tracer *tracing.Tracer) grpc.ServerOption {
 		}
 		return handler(ctx, req)
 	})
+}
+
+// Serve registers the listener's address, which callers must be able to reach, and serves until
+// SIGTERM. Then it deregisters and finishes the running calls.
+func Serve(app *bluegreen.App, naming naming_client.INamingClient, srv *grpc.Server, l net.Listener, opts ...registry.Option) error {
+	address, err := netip.ParseAddrPort(l.Addr().String())
+	if err != nil {
+		return err
+	}
+	app.Client().OnShutdown(sdk.StopRPC, "grpc", func(ctx context.Context) error {
+		defer context.AfterFunc(ctx, srv.Stop)()
+		srv.GracefulStop()
+		return nil
+	})
+	return app.Serve(func() error {
+		instance := vo.RegisterInstanceParam{ServiceName: app.Client().Identity().Service, Ip: address.Addr().String(), Port: uint64(address.Port())}
+		if _, err := registry.Follow(app.Client(), naming, []vo.RegisterInstanceParam{instance}, opts...); err != nil {
+			return err
+		}
+		return srv.Serve(l)
+	})
+}
+
+// Dial returns a connection to a service. It closes when the process stops. naming is the result of
+// registry.Decorate.
+func Dial(app *bluegreen.App, naming *registry.Naming, service string, opts ...grpc.DialOption) (*Conn, error) {
+	instances, err := pick.Open(app.Tracer(), naming, "", service)
+	if err != nil {
+		return nil, err
+	}
+	c := &Conn{Service: instances, Options: opts}
+	app.Client().OnShutdown(sdk.StopClients, "grpc "+service, func(context.Context) error { c.Close(); return nil })
+	return c, nil
 }
 
 // Conn replaces a *grpc.ClientConn. Generated clients accept it without changes.

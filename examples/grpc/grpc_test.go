@@ -2,6 +2,7 @@ package grpc
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"os"
@@ -18,10 +19,10 @@ import (
 	"google.golang.org/grpc/health"
 	"google.golang.org/grpc/health/grpc_health_v1"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/registry"
-	"github.com/bluegreen-go/bluegreen/registry/pick"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -35,18 +36,19 @@ type testEnv struct {
 	got    []string // the decisions that the handlers of the servers have seen
 }
 
-func (e *testEnv) client(id sdk.Identity) *sdk.Client {
+func (e *testEnv) start(id sdk.Identity) *bluegreen.App {
 	e.t.Helper()
-	client, err := sdk.NewClient(id, e.source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
+	app, err := bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithSource(e.source),
+		bluegreen.WithClient(sdk.WithLogger(slog.New(slog.DiscardHandler))))
 	if err != nil {
 		e.t.Fatal(err)
 	}
 	e.t.Cleanup(func() {
-		if err := client.Shutdown(context.Background()); err != nil {
+		if err := app.Stop(); err != nil {
 			e.t.Error(err)
 		}
 	})
-	return client
+	return app
 }
 
 func (e *testEnv) naming() naming_client.INamingClient {
@@ -76,8 +78,8 @@ func (e *testEnv) serve(color sdk.Color) {
 		e.t.Fatal(err)
 	}
 	naming := e.naming()
-	client := e.client(sdk.Identity{Service: "stock", Color: color})
-	srv := grpc.NewServer(Receive(tracing.New(client)), grpc.ChainUnaryInterceptor(
+	app := e.start(sdk.Identity{Service: "stock", Color: color})
+	srv := grpc.NewServer(Receive(app.Tracer()), grpc.ChainUnaryInterceptor(
 		func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			e.mu.Lock()
 			defer e.mu.Unlock()
@@ -89,16 +91,13 @@ func (e *testEnv) serve(color sdk.Color) {
 	status := health.NewServer()
 	status.SetServingStatus(color.String(), grpc_health_v1.HealthCheckResponse_SERVING)
 	grpc_health_v1.RegisterHealthServer(srv, status)
-	go func() { _ = srv.Serve(l) }()
-	client.OnShutdown(sdk.StopRPC, "grpc", func(context.Context) error {
-		srv.Stop()
-		return nil
+	ended := make(chan error, 1)
+	go func() { ended <- Serve(app, naming, srv, l, registry.WithFarewell(0)) }()
+	e.t.Cleanup(func() {
+		if err := errors.Join(app.Stop(), eventually.Received(e.t, "the server stops", ended)); err != nil {
+			e.t.Error(err)
+		}
 	})
-	port := uint64(l.Addr().(*net.TCPAddr).Port)
-	_, err = registry.Follow(client, naming, []vo.RegisterInstanceParam{{ServiceName: "stock", Ip: "127.0.0.1", Port: port}}, registry.WithFarewell(0))
-	if err != nil {
-		e.t.Fatal(err)
-	}
 }
 
 // TestGRPC tests servers and a caller that use Nacos without dubbo-go.
@@ -114,14 +113,14 @@ func TestGRPC(t *testing.T) {
 	for _, c := range sdk.Colors {
 		e.serve(c)
 	}
+	eventually.True(t, "both are registered", func() bool { return len(e.dev.Instances("", "stock")) == 2 })
 	naming := e.naming()
-	client := e.client(sdk.Identity{Service: "gateway"})
-	service, err := pick.Open(tracing.New(client), registry.Decorate(naming, client), "", "stock")
+	app := e.start(sdk.Identity{Service: "gateway"})
+	client := app.Client()
+	conn, err := Dial(app, registry.Decorate(naming, client), "stock", grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	conn := &Conn{Service: service, Options: []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}}
-	t.Cleanup(conn.Close)
 	eventually.True(t, "the caller sees both", func() bool { return client.Converged("checkout") })
 
 	stub := grpc_health_v1.NewHealthClient(conn)
