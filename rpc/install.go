@@ -24,6 +24,7 @@ import (
 	_ "dubbo.apache.org/dubbo-go/v3/metadata/mapping/metadata" // provides the mapping that workaround.NewMapping wraps
 
 	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/rpc/internal/falsewarning"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -164,7 +165,7 @@ func (in *Installed) extend() {
 	hash := &workaround.ConsistentHash{}
 	extension.SetLoadbalance(constant.LoadBalanceKeyConsistentHashing, func() loadbalance.LoadBalance { return hash })
 	extension.SetConfigPostProcessor(extensionName, in)
-	workaround.DropFalseWarningsOfProviders()
+	workaround.DropFalseWarningsOfProviders(falsewarning.Is)
 	names := workaround.NewMapping(extension.GetGlobalServiceNameMapping(), in.tracer.Client())
 	extension.SetGlobalServiceNameMapping(func() mapping.ServiceNameMapping { return names })
 	common.SetCompareURLEqualFunc(workaround.EqualButWeight(common.GetCompareURLEqualFunc()))
@@ -185,7 +186,7 @@ func (in *Installed) extend() {
 
 // PostProcessReferenceConfig implements dubbo-go's config.ConfigPostProcessor.
 func (in *Installed) PostProcessReferenceConfig(url *common.URL) {
-	workaround.DropFalseWarnings()
+	workaround.DropFalseWarnings(falsewarning.Is)
 	in.checkReference(url)
 	url.SetParam(constant.ReferenceFilterKey, clientFilters(url.GetParam(constant.ReferenceFilterKey, "")))
 }

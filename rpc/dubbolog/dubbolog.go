@@ -17,7 +17,7 @@ import (
 
 	gostlogger "github.com/dubbogo/gost/log/logger"
 
-	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
+	"github.com/bluegreen-go/bluegreen/rpc/internal/falsewarning"
 )
 
 // Driver is the name of the driver in dubbo-go's configuration: set dubbo.logger.driver in a file,
@@ -68,7 +68,7 @@ func (b bridge) log(level slog.Level, format string, args []any) {
 	if format != "" {
 		text = fmt.Sprintf(format, args...)
 	}
-	if workaround.IsFalseWarning(text) {
+	if falsewarning.Is(text) {
 		return
 	}
 	var pc [1]uintptr

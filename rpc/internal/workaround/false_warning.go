@@ -8,7 +8,6 @@
 package workaround
 
 import (
-	"strings"
 	"sync"
 
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
@@ -21,23 +20,12 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// IsFalseWarning reports whether dubbo-go logs the message although nothing is wrong.
-func IsFalseWarning(message string) bool {
-	switch message {
-	case "[Remoting][Getty] protocolConfig not found in URL attributes",
-		`[Registry][Nacos] invalid weight value "0", using default 1.0, err=<nil>`,
-		"[Triple][Server] server serve failed, err=http: Server closed":
-		return true
-	}
-	return strings.HasPrefix(message, "client{peer:") && strings.HasSuffix(message, "} goroutine exit now.")
-}
-
 // DropFalseWarningsOfProviders makes dubbo-go call DropFalseWarnings before each export. It uses the
 // proxy factory, because no post-processor sees the export of the metadata service.
-func DropFalseWarningsOfProviders() {
+func DropFalseWarningsOfProviders(isFalse func(message string) bool) {
 	factory := extension.GetProxyFactory(constant.DefaultKey)
 	extension.SetProxyFactory(constant.DefaultKey, func(...proxy.Option) proxy.ProxyFactory {
-		DropFalseWarnings()
+		DropFalseWarnings(isFalse)
 		return factory
 	})
 }
@@ -46,7 +34,7 @@ var loggerMu sync.Mutex // held while dubbo-go's logger is replaced
 
 // DropFalseWarnings adds the filter to dubbo-go's current logger if that is a zap logger without
 // it. Each new instance of dubbo-go replaces the logger.
-func DropFalseWarnings() {
+func DropFalseWarnings(isFalse func(message string) bool) {
 	loggerMu.Lock()
 	defer loggerMu.Unlock()
 	current, ok := logger.GetLogger().(*logger.DubboLogger)
@@ -60,17 +48,20 @@ func DropFalseWarnings() {
 	if _, done := sugared.Desugar().Core().(filteredCore); done {
 		return
 	}
-	filtered := sugared.Desugar().WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core { return filteredCore{c} }))
+	filtered := sugared.Desugar().WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core { return filteredCore{c, isFalse} }))
 	// dubbo-go reads its logger without a lock. The type must stay the same, so that only one word
 	// of the interface value changes.
 	current.Logger = filtered.Sugar()
 }
 
-type filteredCore struct{ zapcore.Core }
+type filteredCore struct {
+	zapcore.Core
+	isFalse func(message string) bool
+}
 
 // Check implements zapcore.Core.
 func (c filteredCore) Check(e zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
-	if IsFalseWarning(e.Message) {
+	if c.isFalse(e.Message) {
 		return checked
 	}
 	return c.Core.Check(e, checked)

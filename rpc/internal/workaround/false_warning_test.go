@@ -8,6 +8,8 @@ import (
 	"github.com/dubbogo/gost/log/logger"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
+
+	"github.com/bluegreen-go/bluegreen/rpc/internal/falsewarning"
 )
 
 func TestRealFailuresOfTheServerAreLogged(t *testing.T) {
@@ -15,7 +17,7 @@ func TestRealFailuresOfTheServerAreLogged(t *testing.T) {
 	level := zap.NewAtomicLevel()
 	core, logs := observer.New(level)
 	logger.SetLogger(&logger.DubboLogger{Logger: zap.New(core).Sugar(), DynamicLevel: level})
-	DropFalseWarnings()
+	DropFalseWarnings(falsewarning.Is)
 	logger.SetLoggerLevel("error")
 	logger.Warn("below the level")
 	for _, err := range []any{http.ErrServerClosed, "address already in use"} {

@@ -1,0 +1,15 @@
+// Package falsewarning lists the warnings and errors that dubbo-go v3.3.2 logs in a healthy process.
+package falsewarning
+
+import "strings"
+
+// Is reports whether dubbo-go logs the message although nothing is wrong.
+func Is(message string) bool {
+	switch message {
+	case "[Remoting][Getty] protocolConfig not found in URL attributes",
+		`[Registry][Nacos] invalid weight value "0", using default 1.0, err=<nil>`,
+		"[Triple][Server] server serve failed, err=http: Server closed":
+		return true
+	}
+	return strings.HasPrefix(message, "client{peer:") && strings.HasSuffix(message, "} goroutine exit now.")
+}
