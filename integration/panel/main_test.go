@@ -16,7 +16,7 @@ func TestMain(m *testing.M) { os.Exit(loopback.Shared(tidy{m}, Prepare, nacos.Pr
 const nacosSDK = "github.com/nacos-group/nacos-sdk-go/v2/"
 
 // thirdParty lists the goroutines that nacos-sdk-go leaves behind (see internal/test/leakcheck), and
-// the one that waits for a Nacos server of this binary, which stops after the check.
+// those that serve a Nacos server of this binary, which stops after the check.
 var thirdParty = []string{
 	nacosSDK + "clients/naming_client/naming_http.(*PushReceiver).startServer.func1",
 	nacosSDK + "clients/config_client.(*ConfigClient).asyncNotifyListenConfig.func1",
@@ -26,6 +26,7 @@ var thirdParty = []string{
 	"google.golang.org/grpc/internal/grpcsync.(*CallbackSerializer).run",
 	"google.golang.org/grpc.(*addrConn).resetTransportAndUnlock",
 	"os/exec.(*Cmd).Wait",
+	"os/exec.(*Cmd).writerDescriptor.func1",
 }
 
 // tidy closes the browser after the last test and then checks for leaked goroutines.

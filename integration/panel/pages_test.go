@@ -77,16 +77,20 @@ func TestPages(t *testing.T) {
 		{"undo", fmt.Sprintf("/channels/checkout/undo/%d", e.undoable())},
 		{"create", "/create"}, {"edit", "/channels/idle/edit"}, {"begin", "/channels/idle/begin"}, {"idle", "/channels/idle"},
 		{"by-hand", "/channels/shop"}, {"move-share", "/channels/shop/move/share?color=blue"}, {"move-abort", "/channels/shop/move/abort?color=blue"},
-		{"release", "/channels/checkout"}, {"service", "/channels/checkout/services/order"}, // last, because they wait for the traffic
 	}
 	for _, lang := range []string{"en", "zh"} {
 		p.visit("/preferences?lang=" + lang)
 		for _, l := range pages {
 			p.visit(l.path)
-			if l.name == "release" || l.name == "service" {
-				p.wait("the comparison finds the slow colour", at("compare-said")+`?.classList.contains("worse") && `+at("chart-p99"))
-			}
 			p.checkLayouts(l.name, lang)
+		}
+	}
+	for _, lang := range []string{"en", "zh"} { // last, because the processes report their load late
+		p.visit("/preferences?lang=" + lang)
+		for name, path := range map[string]string{"release": "/channels/checkout", "service": "/channels/checkout/services/order"} {
+			p.visit(path)
+			p.wait("the comparison finds the slow colour", at("compare-said")+`?.classList.contains("worse") && `+at("chart-p99"))
+			p.checkLayouts(name, lang)
 		}
 	}
 }
