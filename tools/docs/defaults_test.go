@@ -17,7 +17,7 @@ var defaults = map[string][2]string{
 	"`BLUE_GREEN_NACOS_ADDR`":       {"cmd/bluegreen", "defaultAddress"},
 	"`BLUE_GREEN_NACOS_GROUP`":      {"sdk", "Group"},
 	"`BLUE_GREEN_NACOS_TIMEOUT`":    {"sdk/nacos", "DefaultTimeout"},
-	"`BLUE_GREEN_ROCKETMQ_NAMESRV`": {"cmd/bluegreen", "nameServerPort"},
+	"`BLUE_GREEN_ROCKETMQ_NAMESRV`": {"internal/rocketmq/remoting", "nameServerPort"},
 	"`Timeout`":                     {"rpc", "timeout"},
 	"`WithStopLimit`":               {".", "DefaultStopLimit"},
 	"`WithStartTimeout`":            {"sdk", "startTimeout"},
