@@ -70,6 +70,7 @@ type place struct {
 	// members contains the members of a lane's group, if the decision to run it depends on them.
 	// nil: not known yet.
 	members atomic.Pointer[[]sdk.Caller]
+	stale   atomic.Bool // the member must be replaced, see [Runner.checkMember]
 }
 
 // allColors are the colours of the three groups.
@@ -179,6 +180,11 @@ func (r *Runner) keep(p *place) {
 				break
 			}
 			failures = 0
+			continue
+		case wants && p.stale.Swap(false):
+			if r.claim(p, true) {
+				r.leave(p, member)
+			}
 			continue
 		case !wants && member != nil:
 			if r.mayLeave(p) {

@@ -107,11 +107,22 @@ func (r *Runner) watch() {
 			now := seen{}
 			if r.exists(p) {
 				now = r.look(p)
+				r.checkMember(p)
 			}
 			r.mu.Lock()
 			p.seen = now
 			r.mu.Unlock()
 		}
+	}
+}
+
+// checkMember lets the process leave a group and join it again if its member asks for that.
+func (r *Runner) checkMember(p *place) {
+	ctx, cancel := context.WithTimeout(r.ctx, askLimit)
+	defer cancel()
+	if m, ok := r.member(p).(interface{ MustRejoin(context.Context) bool }); ok && m.MustRejoin(ctx) {
+		p.stale.Store(true)
+		poke(p.wake)
 	}
 }
 

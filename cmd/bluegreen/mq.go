@@ -272,6 +272,21 @@ func writeSubscriptions(out io.Writer, all []handover.Status) {
 			fmt.Fprintln(out, "✗", h)
 		}
 	}
+	writeUnfiltered(out, all)
+}
+
+// writeUnfiltered names the brokers that cannot filter, the missing setting and its cost.
+func writeUnfiltered(out io.Writer, all []handover.Status) {
+	var brokers []string
+	for _, s := range all {
+		for _, g := range s.Groups {
+			brokers = append(brokers, g.Unfiltered...)
+		}
+	}
+	if slices.Sort(brokers); len(brokers) > 0 {
+		fmt.Fprintf(out, "no filter on %s: with coloured groups, each message is sent and decoded 3 times; set enablePropertyFilter=true (RocketMQ 5.1.3 or later)\n",
+			strings.Join(slices.Compact(brokers), ", "))
+	}
 }
 
 // members summarizes the members of a group and its waiting messages.

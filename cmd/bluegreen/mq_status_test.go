@@ -52,3 +52,15 @@ func TestSlowBroker(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestStatusNamesMissingFilter(t *testing.T) {
+	got, _ := mqStatus(t, slowBroker{group: handover.Group{Unfiltered: []string{"b", "a"}}})
+	for _, want := range []string{"no filter on a, b:", "3 times", "enablePropertyFilter=true"} {
+		if strings.Count(got, want) != 1 {
+			t.Errorf("got\n%swant %q once", got, want)
+		}
+	}
+	if got, _ := mqStatus(t, slowBroker{}); strings.Contains(got, "filter") {
+		t.Errorf("all brokers filter, got\n%s", got)
+	}
+}

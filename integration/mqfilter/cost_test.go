@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -19,63 +20,64 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 
-var arms = []string{plain, three, filtered, locked}
+var arms = []string{plain, locked, filtered, lockedOnly, neither}
+
+// scenario is a way in which messages arrive.
+type scenario struct {
+	name    string
+	idle    bool // no release is running, so messages have no colour
+	backlog bool // all messages are sent before the subscriber starts; the result includes its start
+}
 
 // testCost measures the CPU time that a subscriber needs for a message. Each subscriber runs in a
 // separate process on the same broker, one kind after the other in each round. Only the long form
 // has enough messages to measure the time. The sample checks that each kind of subscriber receives
 // all its messages and does not fetch too many.
 func testCost(t *testing.T, s *rocketmq.Server) {
-	t.Run("as they come", func(t *testing.T) {
-		compare(t, soak.Pick(1, 5), func(name, kind string) taken { return measure(t, s, name, kind, soak.Pick(600, 20_000), 2000) })
-	})
-	if soak.On() {
-		t.Run("from a backlog", func(t *testing.T) {
-			compare(t, 5, func(name, kind string) taken { return measureBacklog(t, s, "backlog-"+name, kind, 150_000) })
-		})
+	all := []scenario{{"idle-singly", true, false}, {"release-singly", false, false}, {"idle-backlog", true, true}, {"release-backlog", false, true}}
+	for _, sc := range all[:soak.Pick(2, 4)] {
+		t.Run(sc.name, func(t *testing.T) { compare(t, s, sc) })
 	}
 }
 
 // compare measures each kind in each round, in a different order each time.
-func compare(t *testing.T, rounds int, measure func(name, kind string) taken) {
+func compare(t *testing.T, s *rocketmq.Server, sc scenario) {
 	t.Helper()
-	perMessage, fetched := map[string][]float64{}, map[string][]float64{}
-	for round := range rounds {
+	own, broker, fetched := map[string][]float64{}, map[string][]float64{}, map[string][]float64{}
+	for round := range soak.Pick(1, len(arms)) {
 		for i := range arms {
-			kind := arms[(i+round)%len(arms)]
-			got := measure(fmt.Sprintf("cost-%d-%d", round, i), kind)
-			perMessage[kind] = append(perMessage[kind], float64(got.CPU.Microseconds())/float64(got.Handled))
+			kind, before := arms[(i+round)%len(arms)], ticksOf(s.Broker().PID())
+			got := measure(t, s, fmt.Sprintf("%s-%d-%d", sc.name, round, i), kind, sc)
+			own[kind] = append(own[kind], float64(got.CPU.Microseconds())/float64(got.Handled))
+			broker[kind] = append(broker[kind], ticksOf(s.Broker().PID())-before)
 			fetched[kind] = append(fetched[kind], float64(got.Fetched)/float64(got.Handled))
 		}
 	}
 	for _, kind := range arms {
-		var ratios []float64
-		for i, v := range perMessage[kind] {
-			ratios = append(ratios, v/perMessage[plain][i])
-		}
-		t.Logf("%-22s %s µs of CPU a message, %s times plain; fetched %s for each handled", kind,
-			spread(perMessage[kind]), spread(ratios), spread(fetched[kind]))
-	}
-	// Messages are counted as fetched before they are handled, so some may still be in progress.
-	for kind, want := range map[string]float64{three: 3, filtered: 1, locked: 1} {
-		if got := median(fetched[kind]); math.Abs(got-want) > 0.05 {
+		t.Logf("%-20s %s µs of CPU a message, %s times plain; the broker, with the sends, %s times; fetched %.2f for each handled", kind,
+			spread(own[kind]), spread(ratios(own[kind], own[plain])), spread(ratios(broker[kind], broker[plain])), median(fetched[kind]))
+		if got, want := median(fetched[kind]), (spec{Kind: kind, Idle: sc.idle}).fetches(); math.Abs(got-float64(want)) > 0.05 {
 			t.Errorf("%s: %.3f messages are fetched for each that is handled, want %v", kind, got, want)
 		}
 	}
 }
 
-// measureBacklog sends messages of all three owners in turn before the subscriber starts, so that
-// it can fetch large batches. The result includes the start of the subscriber.
-func measureBacklog(t *testing.T, s *rocketmq.Server, name, kind string, n int) taken {
-	t.Helper()
-	w := newTestSubscription(t, s, name)
-	h := w.history(3)
-	doc, err := h.Document()
-	do(t, err)
-	w.offer(h, n, 20_000, inRequest)
-	c := startSubscriber(t, spec{Kind: kind, NameServer: w.names[0], Sub: w.sub, History: doc, Profile: profileOf(name, kind)})
-	defer c.stop()
-	return c.await(int64(n))
+func ratios(a, b []float64) (all []float64) {
+	for i := range a {
+		all = append(all, a[i]/b[i])
+	}
+	return all
+}
+
+// ticksOf returns the CPU time of a process in clock ticks, or NaN if /proc does not have it.
+func ticksOf(pid int) float64 {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	if err != nil {
+		return math.NaN()
+	}
+	var user, system float64
+	_, _ = fmt.Sscan(strings.Join(strings.Fields(string(text))[13:], " "), &user, &system)
+	return user + system
 }
 
 // profilesEnv is the environment variable with the directory for CPU profiles of the subscribers.
@@ -89,16 +91,23 @@ func profileOf(name, kind string) string {
 	return ""
 }
 
-// measure sends messages of all three owners in turn to one subscriber.
-func measure(t *testing.T, s *rocketmq.Server, name, kind string, n, rate int) taken {
+// measure sends messages to one subscriber.
+func measure(t *testing.T, s *rocketmq.Server, name, kind string, sc scenario) taken {
 	t.Helper()
+	const backlog, rate = 60_000, 2000
 	w := newTestSubscription(t, s, name)
 	h := w.history(3)
 	doc, err := h.Document()
 	do(t, err)
-	c := startSubscriber(t, spec{Kind: kind, NameServer: w.names[0], Sub: w.sub, History: doc, Profile: profileOf(name, kind)})
+	if w.idle = sc.idle; sc.backlog {
+		w.offer(h, backlog, backlog, inRequest)
+	}
+	c := startSubscriber(t, spec{Kind: kind, Idle: sc.idle, NameServer: w.names[0], Sub: w.sub, History: doc, Profile: profileOf(name, kind)})
 	defer c.stop()
-	warm := 300
+	if sc.backlog {
+		return c.await(backlog)
+	}
+	warm, n := soak.Pick(0, 300), soak.Pick(120, 6000)
 	w.offer(h, warm, rate, 1)
 	before := c.await(int64(warm))
 	w.offer(h, n, rate, 1)
@@ -155,13 +164,15 @@ func sendBatch(ctx context.Context, p client.Producer, msgs []*primitive.Message
 
 var body = string(make([]byte, 100))
 
-// batch returns messages of all three owners in turn.
+// batch returns messages of all three owners in turn, or of the base group if no release runs.
 func (w *testSubscription) batch(h *mq.History, from, n int) []*primitive.Message {
 	msgs := make([]*primitive.Message, n)
 	for i := range msgs {
 		text := []string{"", "#4711~" + channel + ":b:17", "#4711~" + channel + ":g:17"}[(from+i)%3]
 		epoch := ""
-		if text != "" {
+		if w.idle {
+			text = ""
+		} else if text != "" {
 			epoch = h.Stamp("").Property()
 		}
 		msgs[i] = w.message(body, epoch, text, "")

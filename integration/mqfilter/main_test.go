@@ -52,6 +52,7 @@ type testSubscription struct {
 	names []string
 	sub   mq.Subscription
 	send  client.Producer
+	idle  bool // no release is running
 
 	mu      sync.Mutex
 	handled map[string][]string // the groups that have handled a message, by its body

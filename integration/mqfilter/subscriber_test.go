@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+	"log/slog"
 	"os"
 	"os/exec"
 	"runtime/pprof"
@@ -27,13 +28,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Kinds of subscribers: a plain consumer of one group, and processes that run the three groups of a
-// subscription, as a process does while the other colour is drained.
+// Kinds of subscribers: a plain consumer of one group, and processes of a migrated subscription.
 const (
-	plain    = "plain"
-	three    = "three groups"
-	filtered = "three groups, filtered"
-	locked   = "filtered, queue locks"
+	plain      = "plain"
+	locked     = "locks, filter" // the default of rmq.NewPushConsumer
+	filtered   = "no locks, filter"
+	lockedOnly = "locks, no filter"
+	neither    = "no locks, no filter"
 )
 
 // plainSuffix follows the name of the subscription in the group of a plain consumer.
@@ -44,11 +45,23 @@ const envSubscriber = "BLUEGREEN_FILTER_SUBSCRIBER"
 
 type spec struct {
 	Kind       string
+	Idle       bool // no release is running
 	NameServer string
 	Sub        mq.Subscription
 	History    string // the document
 	Profile    string // file for a CPU profile, or "" for none
 	Work       int    // amount of work in the handler, see work
+}
+
+// fetches returns how often the subscriber must fetch each message.
+func (s spec) fetches() int64 {
+	switch {
+	case s.Kind != lockedOnly && s.Kind != neither:
+		return 1
+	case s.Idle:
+		return 2
+	}
+	return 3
 }
 
 // taken contains the counters of a subscriber. It sends them when it is ready, and on each request.
@@ -139,24 +152,31 @@ func subscribePlainly(s spec, handle rmq.Handler) (fetched func() int64, err err
 	return nil, c.Start()
 }
 
-// subscribeByColor runs the groups of a green process while blue is drained.
+// subscribeByColor runs the groups of a green process: two without a release, and all three during
+// a release in which blue is drained.
 func subscribeByColor(s spec, handle rmq.Handler) (fetched func() int64, err error) {
-	source, err := sdk.NewMemorySource(&sdk.Channel{
+	ch := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: channel, Revision: 1, State: sdk.Active, Services: []string{"shop"},
 		Share: sdk.PerColor[int]{Green: 1}, Stage: sdk.PerColor[sdk.Stage]{Blue: sdk.Out, Green: sdk.Full}, WhenEmpty: sdk.UseOther,
-	})
+	}
+	if s.Idle {
+		ch.State, ch.Share, ch.Stage = sdk.Idle, sdk.Both(1), sdk.Both(sdk.Full)
+	}
+	source, err := sdk.NewMemorySource(ch)
 	if err != nil {
 		return nil, err
 	}
 	source.Put(mq.DataID, s.History)
-	of, err := sdk.NewClient(sdk.Identity{Service: "shop", Color: sdk.Green}, source, sdk.WithLastGoodFile(""))
+	of, err := sdk.NewClient(sdk.Identity{Service: "shop", Color: sdk.Green}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		return nil, err
 	}
 	history := mq.Follow(of)
 	d, err := rmq.New(tracing.New(of), rmq.WithHistory(history.History)).Driver(rmq.Config{
-		Group: s.Sub.Group, NameServers: []string{s.NameServer}, BrokerFilter: s.Kind == filtered || s.Kind == locked, QueueLock: s.Kind == locked,
-		Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
+		Group: s.Sub.Group, NameServers: []string{s.NameServer}, NoBrokerFilter: s.fetches() > 1,
+		BrokerFilter: s.Kind == filtered, // so that its join waits for the history
+		QueueLock:    s.Kind == locked || s.Kind == lockedOnly,
+		Options:      []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 	})
 	if err == nil {
 		err = d.Subscribe(s.Sub.Topic, consumer.MessageSelector{}, handle)
@@ -168,7 +188,7 @@ func subscribeByColor(s spec, handle rmq.Handler) (fetched func() int64, err err
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 	defer cancel()
 	return func() (n int64) {
 		for _, g := range runner.Status().Groups {
@@ -187,7 +207,7 @@ func processCPU() time.Duration {
 // subscriber is a child process.
 type subscriber struct {
 	t    *testing.T
-	kind string
+	spec spec
 	cmd  *exec.Cmd
 	in   io.WriteCloser
 	out  *bufio.Scanner
@@ -197,7 +217,7 @@ func startSubscriber(t *testing.T, s spec) *subscriber {
 	t.Helper()
 	text, err := json.Marshal(s)
 	do(t, err)
-	c := &subscriber{t: t, kind: s.Kind, cmd: exec.CommandContext(t.Context(), os.Args[0])}
+	c := &subscriber{t: t, spec: s, cmd: exec.CommandContext(t.Context(), os.Args[0])}
 	c.cmd.Env = append(os.Environ(), envSubscriber+"="+string(text))
 	c.cmd.Stderr = os.Stderr
 	c.in, err = c.cmd.StdinPipe()
@@ -218,7 +238,7 @@ func (c *subscriber) read() (n taken) {
 		}
 	}
 	if err := errors.Join(c.out.Err(), failure(n.Err)); err != nil {
-		c.t.Fatalf("%s: %v", c.kind, err)
+		c.t.Fatalf("%s: %v", c.spec.Kind, err)
 	}
 	return n
 }
@@ -238,12 +258,13 @@ func (c *subscriber) now() taken {
 	return c.read()
 }
 
-// await waits until the subscriber has handled n messages.
+// await waits until the subscriber has handled n messages, and all its groups have fetched them if
+// the broker does not filter.
 func (c *subscriber) await(n int64) (at taken) {
 	c.t.Helper()
-	eventually.True(c.t, fmt.Sprintf("%s: %d handled", c.kind, n), func() bool {
+	eventually.True(c.t, fmt.Sprintf("%s: %d handled", c.spec.Kind, n), func() bool {
 		at = c.now()
-		return at.Handled >= n
+		return at.Handled >= n && at.Fetched >= n*c.spec.fetches()
 	})
 	return at
 }
@@ -252,6 +273,6 @@ func (c *subscriber) stop() {
 	c.t.Helper()
 	do(c.t, c.in.Close())
 	if err := c.cmd.Wait(); err != nil {
-		c.t.Errorf("%s: %v", c.kind, err)
+		c.t.Errorf("%s: %v", c.spec.Kind, err)
 	}
 }

@@ -60,7 +60,9 @@ type Group struct {
 	Lane  string    `json:"lane,omitempty" yaml:"lane,omitempty"`
 	// Missing contains the brokers that do not have the group.
 	Missing []string `json:"missing,omitempty" yaml:"missing,omitempty"`
-	Members []Member `json:"members" yaml:"members"`
+	// Unfiltered contains the brokers that cannot filter out the messages of other groups.
+	Unfiltered []string `json:"unfiltered,omitempty" yaml:"unfiltered,omitempty"`
+	Members    []Member `json:"members" yaml:"members"`
 	// Queues are the queues of the topic. Retries are the queues of messages whose handler failed.
 	Queues  []Queue `json:"queues" yaml:"queues"`
 	Retries []Queue `json:"retries,omitempty" yaml:"retries,omitempty"`

@@ -59,11 +59,17 @@ type Consumer struct {
 
 // The client's options have no field for settings of other packages. Options of this package set
 // the instance name to a mark, which is possible because the driver overrides that name.
-const markNoQueueLock = "bluegreen: no queue lock"
+const (
+	markNoQueueLock    = "bluegreen: no queue lock"
+	markNoBrokerFilter = "bluegreen: no broker filter"
+)
 
 // WithoutQueueLock is an option of [NewPushConsumer] that turns [Config.QueueLock] off. Members are
 // then consumers of rocketmq-client-go, which repeat a few messages when another member joins.
 func WithoutQueueLock() consumer.Option { return consumer.WithInstance(markNoQueueLock) }
+
+// WithoutBrokerFilter is an option of [NewPushConsumer] that sets [Config.NoBrokerFilter].
+func WithoutBrokerFilter() consumer.Option { return consumer.WithInstance(markNoBrokerFilter) }
 
 // NewPushConsumer replaces rocketmq.NewPushConsumer. It takes the same options, except those that
 // [Config] refuses. It reads the group, the name servers and the credentials from them. The
@@ -81,7 +87,8 @@ func NewPushConsumer(app App, opts ...consumer.Option) (*Consumer, error) {
 	if set.TraceDispatcher != nil { // WithTrace starts it when the option is applied
 		set.TraceDispatcher.Close()
 	}
-	c := Config{Group: set.GroupName, Credentials: set.Credentials, Options: opts, QueueLock: !marks[markNoQueueLock]}
+	c := Config{Group: set.GroupName, Credentials: set.Credentials, Options: opts}
+	c.QueueLock, c.NoBrokerFilter = !marks[markNoQueueLock], marks[markNoBrokerFilter]
 	if set.Resolver != nil {
 		c.NameServers = set.Resolver.Resolve()
 	}

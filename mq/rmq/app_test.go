@@ -130,3 +130,15 @@ func TestQueueLockByDefault(t *testing.T) {
 	stop()
 	eventually.True(t, "all are handled", func() bool { return b.different() == *sent })
 }
+
+func TestWithoutBrokerFilter(t *testing.T) {
+	for want, o := range map[bool]consumer.Option{true: rmq.WithoutBrokerFilter(), false: consumer.WithInstance("own")} {
+		c, err := rmq.NewPushConsumer(app{newTracer(t, "web")}, o, rmq.WithoutQueueLock(), consumer.WithGroupName("stock"), consumer.WithNameServer([]string{"127.0.0.1:1"}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := c.Config().NoBrokerFilter; got != want {
+			t.Errorf("NoBrokerFilter is %t, want %t", got, want)
+		}
+	}
+}

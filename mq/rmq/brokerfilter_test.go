@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -88,6 +90,9 @@ func testBrokerFilter(t *testing.T, k kind) {
 			if got := log.count("no filter on the broker"); got != tt.warned {
 				t.Errorf("%d warnings, want %d", got, tt.warned)
 			}
+			if groups, err := newAdmin(t, s).Look(t.Context(), stockOrders); err != nil || len(groups[0].Unfiltered) != tt.warned {
+				t.Errorf("Look: %+v, %v; want %d brokers without the filter", groups, err, tt.warned)
+			}
 		})
 	}
 }
@@ -112,22 +117,23 @@ func testBrokerFilterOffsets(t *testing.T, k kind) {
 			t.Fatal(err)
 		}
 	}
-	for range 100 { // a member that leaves during the pull that passes over them leaves them to the next member
+	// A member that leaves during the pull that passes over them leaves them to the next member.
+	eventually.True(t, "all 202 are confirmed", func() bool {
+		var pulls atomic.Int64
+		s.Control(rocketmq.Pull, func(r rocketmq.Request) rocketmq.Verdict {
+			if r.Fields["queueOffset"] == "101" {
+				pulls.Add(1)
+			}
+			return rocketmq.Verdict{}
+		})
 		m := join(t, d, "stock__blue", owned(h, "stock__blue"))
-		eventually.True(t, "blue's are handled", func() bool { n, _ := box.count(); return n == 2 })
-		pause := time.NewTimer(50 * time.Millisecond)
-		<-pause.C
+		eventually.True(t, "both queues are read", func() bool { n, _ := box.count(); return n == 2 && pulls.Load() >= 2 })
 		leave(t, m)
 		if m.Stats().Skipped > 0 {
 			t.Fatalf("%+v: messages were fetched that are not blue's", m.Stats())
 		}
-		if sumOf(s.Offsets("stock__blue"), "orders") == 202 {
-			break
-		}
-	}
-	if got := sumOf(s.Offsets("stock__blue"), "orders"); got != 202 {
-		t.Errorf("%d of 202 confirmed", got)
-	}
+		return sumOf(s.Offsets("stock__blue"), "orders") == 202
+	})
 	if _, again := box.count(); again != 2 {
 		t.Errorf("handled %d times, want 2", again)
 	}
@@ -171,6 +177,52 @@ func TestBrokerFilterWaitsForHistory(t *testing.T) {
 		if g.Name == "stock" && (g.Stats != mq.MemberStats{Owned: 20, InFlight: g.Stats.InFlight}) {
 			t.Errorf("base: %+v, want 20 owned and nothing else fetched", g.Stats)
 		}
+	}
+}
+
+// A broker refuses the filter only after the join, as after a restart without its setting. The
+// members continue without the filter.
+func TestBrokerStopsFiltering(t *testing.T) { withEach(t, testBrokerStopsFiltering) }
+
+func testBrokerStopsFiltering(t *testing.T, k kind) {
+	s := rocketmq.RunT(t, rocketmq.WithPropertyFilter(), rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock__green"))
+	source, h := opened(t, channel("a", 50, "stock"))
+	box, p := &ledger{}, newSender(t, s)
+	var filters atomic.Bool
+	s.Control(rocketmq.AnyRequest, func(r rocketmq.Request) rocketmq.Verdict {
+		filters.CompareAndSwap(false, r.Fields["expressionType"] == "SQL92")
+		return rocketmq.Verdict{}
+	})
+	ready(t, 17, startProcessOf(t, k, s, source, sdk.Identity{Service: "stock", Color: sdk.Green}, box.handle, mq.WithWatchInterval(50*time.Millisecond)))
+	eventually.True(t, "the filter is on by default", filters.Load)
+	for i, m := range stamped(h, repeated(3, "#7~a:g:17")...) { // a pull that already waits gets the second one
+		if _, err := p.SendSync(t.Context(), m); err != nil {
+			t.Fatal(err)
+		}
+		eventually.True(t, "it is handled", func() bool { n, _ := box.count(); return n > i })
+		s.Control(rocketmq.AnyRequest, func(r rocketmq.Request) rocketmq.Verdict {
+			return rocketmq.Verdict{Refuse: r.Code == remoting.ReqCheckClientConfig || r.Fields["expressionType"] == "SQL92", Code: rocketmq.SystemError}
+		})
+	}
+}
+
+// With queue locks, the filter of the base group follows a migration without a new join.
+func TestBrokerFilterFollowsHistory(t *testing.T) {
+	t.Parallel()
+	s := rocketmq.RunT(t, rocketmq.WithPropertyFilter(), rocketmq.WithTopic("orders", 1))
+	var known atomic.Pointer[mq.History]
+	h, box, p := history(t, oneEpoch), &ledger{}, newSender(t, s)
+	c := rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}, BrokerFilter: true}
+	m := join(t, kind{queueLock: true}.newDriverOf(t, rmq.New(newTracer(t, "mail"), rmq.WithHistory(known.Load)), c, box.handle), "stock", owned(h, "stock"))
+	for i, texts := range [][]string{{"#1"}, {"#2"}, {"#7~a:b:1", "#7~a:g:1", "#3"}} {
+		if _, err := p.SendSync(t.Context(), stamped(h, texts...)...); err != nil {
+			t.Fatal(err)
+		}
+		eventually.True(t, "it is handled", func() bool { n, _ := box.count(); return n > i })
+		known.Store(h)
+	}
+	if got := m.Stats().Skipped; got > 0 {
+		t.Errorf("the base group fetched %d coloured messages, want 0", got)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/hooks"
@@ -54,11 +55,13 @@ type Config struct {
 	// The options and the handler have the same meaning as without QueueLock, with these
 	// differences:
 	//
-	//   - A queue has at most one pull of messages in work: PullBatchSize, or PullThresholdForQueue
-	//     if it is lower. The next pull starts when all of them are done. So a slow handler blocks
-	//     its own queue, but no other queue. Other limits for messages in memory have no effect.
+	//   - A queue has at most PullBatchSize messages in work, or PullThresholdForQueue if it is
+	//     lower. The next pull starts when all of them are done, or after 100 ms. A queue advances
+	//     by up to 2,000 messages beyond a slow handler. Other limits for messages in memory have no
+	//     effect.
 	//   - If a handler fails and the broker refuses to take the message back, the same member
-	//     handles the message again and does not confirm it.
+	//     handles the message again every 5 s, until it becomes a dead letter. Brokers accept no
+	//     other kind of retry from a group with locks.
 	//   - Offsets are committed after each pull.
 	//   - Only master brokers are read.
 	//   - Consoles cannot push a message to a member, reset offsets of running members or inspect
@@ -67,18 +70,20 @@ type Config struct {
 	// If all members of a group were killed, their successors wait for up to a minute until the
 	// locks expire, because no remaining member noticed their end.
 	QueueLock bool
-	// BrokerFilter lets the brokers filter out messages that a group is certain not to own. Each
-	// membership subscribes with an SQL92 expression for this, which includes the selector of
-	// [Driver.Subscribe]. The filter does not change the owner of a message. It only reduces the
-	// number of messages that are fetched and then skipped.
-	//
-	// For the base group, the expression follows from the migration history at the time of the
-	// join. This is the history of [Driver.Run], or else of [WithHistory]. All messages of later
-	// epochs are fetched until the process joins again.
-	//
-	// BrokerFilter needs RocketMQ 5.1.3 or newer with enablePropertyFilter=true. If a broker
-	// refuses the expression at the join, the driver logs it once and works without the filter.
+	// BrokerFilter states that the brokers are expected to filter, see NoBrokerFilter. The driver
+	// then logs a warning instead of a notice if one does not. Callers of [Driver.Join] need it to
+	// turn the filter on; [Driver.Run] does not.
 	BrokerFilter bool
+	// NoBrokerFilter makes each group fetch all messages. By default, brokers filter out messages
+	// that a group is certain not to own, by an SQL92 expression that includes the selector of
+	// [Driver.Subscribe]. The filter does not change the owner of a message. It needs RocketMQ 5.1.3
+	// or newer with enablePropertyFilter=true. If a broker refuses the expression, the driver logs
+	// it once and works without the filter.
+	//
+	// For the base group, the expression follows from the migration history of [Driver.Run], or
+	// else of [WithHistory]. Without QueueLock this is the history at the time of the join, and all
+	// messages of later epochs are fetched until the process joins again.
+	NoBrokerFilter bool
 }
 
 // Driver runs consumers of rocketmq-client-go as members of groups. Create one with
@@ -92,13 +97,13 @@ type Driver struct {
 	log      *slog.Logger
 	times    pullloop.Times
 
-	unfiltered sync.Once // for the warning that the brokers do not filter
+	unfiltered sync.Once                   // for the warning that the brokers do not filter
+	follower   atomic.Pointer[mq.Follower] // set by Run
 
 	mu            sync.Mutex
 	joined        bool // a join has begun; no more subscriptions are accepted
 	subscriptions []subscription
-	follower      *mq.Follower // set by Run
-	running       bool         // Run was called
+	running       bool // Run was called
 }
 
 var _ mq.Driver = (*Driver)(nil)

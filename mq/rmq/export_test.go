@@ -41,5 +41,8 @@ func Beat(m mq.Member) {
 	innerOf(m.(*member).consumer.(push).pushConsumer).SendHeartbeatToAllBrokerWithLock()
 }
 
+// Config returns the configuration of a consumer.
+func (c *Consumer) Config() Config { return c.driver.config }
+
 // Runner returns the runner of a consumer, or nil before Start.
 func (c *Consumer) Runner() *mq.Runner { return c.runner.Load() }

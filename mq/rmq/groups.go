@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
+	"github.com/bluegreen-go/bluegreen/mq/internal/selector"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -24,9 +25,16 @@ func (a *Admin) Look(ctx context.Context, sub mq.Subscription) ([]handover.Group
 	if err != nil {
 		return nil, err
 	}
+	var unfiltered []string
+	probe := selector.Owned(nil, sub.Group, mq.GroupOf(sub.Group, sdk.Blue), sub.Topic)
+	for _, b := range route.Brokers {
+		if remoting.IsRefusal(a.cluster.CheckSQL(ctx, []remoting.Broker{b}, sub.Group, sub.Topic, probe)) {
+			unfiltered = append(unfiltered, b.Name)
+		}
+	}
 	var groups []handover.Group
 	for _, c := range []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green} {
-		groups = append(groups, handover.Group{Name: mq.GroupOf(sub.Group, c), Color: c})
+		groups = append(groups, handover.Group{Name: mq.GroupOf(sub.Group, c), Color: c, Unfiltered: unfiltered})
 	}
 	return groups, a.look(ctx, route, groups)
 }

@@ -47,18 +47,18 @@ func (d *Driver) join(ctx context.Context, group string, judge mq.Judge) (mq.Mem
 	if err := d.checkSelectors(ctx, brokers); err != nil {
 		return nil, err
 	}
-	selectors, err := d.brokerSelectors(ctx, brokers, group)
-	if err != nil {
-		return nil, err
-	}
 	d.ensureRetries(ctx, brokers, group)
 	var m joined
 	if d.config.QueueLock || remoting.CheckGroupName(group) != nil { // only a puller repeats messages itself
 		m = newPuller(d, group, brokers, judge)
 	} else {
-		m = newMember(d, group, brokers, judge)
+		push := newMember(d, group, brokers, judge)
+		if push.selectors, err = d.brokerSelectors(ctx, brokers, group); err != nil {
+			push.stop()
+			return nil, err
+		}
+		m = push
 	}
-	m.common().selectors = selectors
 	if err := m.start(); err != nil {
 		return nil, err
 	}

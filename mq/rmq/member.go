@@ -21,7 +21,8 @@ import (
 type member struct {
 	membership
 
-	consumer client
+	consumer  client
+	selectors *selectors // nil: use the user's selectors
 
 	judging  context.Context // ends when the member leaves
 	stop     context.CancelFunc

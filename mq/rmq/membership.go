@@ -26,8 +26,6 @@ type membership struct {
 	instance string
 	judge    mq.Judge
 
-	selectors *selectors // nil: use the user's selectors
-
 	leaving sync.Once
 	left    error
 

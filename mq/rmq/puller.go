@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"sync/atomic"
 
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/hooks"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
+	"github.com/bluegreen-go/bluegreen/mq/internal/selector"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 )
 
@@ -22,6 +24,13 @@ type puller struct {
 	set      *settings
 	handlers map[string]Handler // by topic
 	loop     *pullloop.Loop
+	filters  atomic.Pointer[expressions]
+}
+
+// expressions contains the broker filters of a group that follow from one history.
+type expressions struct {
+	history *mq.History
+	byTopic map[string]string
 }
 
 var _ mq.Member = (*puller)(nil)
@@ -48,13 +57,15 @@ func (m *puller) start() (err error) {
 	if m.group != d.config.Group {
 		c.From = pullloop.From{Where: pullloop.FromFirst}
 	}
+	if d.usesFilter() {
+		c.Filter, c.Unfiltered = m.filter, d.logUnfiltered
+	}
 	if len(d.config.Hooks) > 0 {
 		c.Skip = m.skip
 	}
 	for _, s := range d.subscribed() {
 		m.handlers[s.topic] = s.handler
-		selector := m.selectors.of(s)
-		c.Subscriptions = append(c.Subscriptions, pullloop.Subscribe(s.topic, string(selector.Type), selector.Expression))
+		c.Subscriptions = append(c.Subscriptions, pullloop.Subscribe(s.topic, string(s.selector.Type), s.selector.Expression))
 	}
 	c.Subscriptions = append(c.Subscriptions, pullloop.Subscribe(retryTopic(m.group), "", ""))
 	m.loop = pullloop.Start(c)
@@ -73,6 +84,19 @@ func (m *puller) leave(ctx context.Context) error {
 	return err
 }
 
+// filter returns the broker filter for a topic by the newest history, or "".
+func (m *puller) filter(topic string) string {
+	d, e := m.driver, m.filters.Load()
+	if history := d.history(); e == nil || e.history != history {
+		e = &expressions{history, map[string]string{}}
+		for _, s := range d.subscribed() {
+			e.byTopic[s.topic], _, _ = both(s.selector, selector.Owned(history, d.config.Group, m.group, s.topic))
+		}
+		m.filters.Store(e)
+	}
+	return e.byTopic[topic]
+}
+
 func (m *puller) allocate(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
 	return m.driver.strategy(m.group, m.id, queues, members)
 }
@@ -82,7 +106,7 @@ func (m *puller) own(ctx context.Context, msg *primitive.MessageExt) (bool, erro
 	if err == nil && !own {
 		m.skipped.Add(1)
 	}
-	return own && m.selectors.passes(msg), err
+	return own, err
 }
 
 func (m *puller) skip(msg *primitive.MessageExt) bool {

@@ -36,6 +36,7 @@ func (d *Driver) begin(history *mq.Follower) error {
 	case len(d.subscriptions) == 0:
 		return errEmpty
 	}
-	d.running, d.joined, d.follower = true, true, history
+	d.running, d.joined = true, true
+	d.follower.Store(history)
 	return nil
 }

@@ -2,7 +2,7 @@ package rmq
 
 import (
 	"context"
-	"errors"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -14,8 +14,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq/internal/selector"
 )
 
-// historyTimeout limits how long a join waits for the history.
-const historyTimeout = 10 * time.Second
+// Limits for the wait of a join for the history: by default, and with [Config.BrokerFilter].
+const (
+	historyGrace   = time.Second
+	historyTimeout = 10 * time.Second
+)
 
 // selectors contains the selectors with which one membership subscribes in place of the user's.
 type selectors struct {
@@ -48,13 +51,14 @@ func (s *selectors) passes(msg *primitive.MessageExt) bool {
 
 // brokerSelectors returns the selectors with which a new membership of the group subscribes, so
 // that the brokers filter out most messages that the group does not own. It returns nil if
-// BrokerFilter is off or a broker does not support it.
+// the filter is off or a broker does not support it.
 func (d *Driver) brokerSelectors(ctx context.Context, brokers []remoting.Broker, group string) (*selectors, error) {
-	if !d.config.BrokerFilter {
+	if !d.usesFilter() {
 		return nil, nil
 	}
 	s := &selectors{byTopic: map[string]consumer.MessageSelector{}, tags: map[string][]string{}}
-	history := d.history(ctx, group)
+	d.awaitHistory(ctx, group)
+	history := d.history()
 	for _, sub := range d.subscribed() {
 		owned := selector.Owned(history, d.config.Group, group, sub.topic)
 		expression, tags, ok := both(sub.selector, owned)
@@ -62,11 +66,8 @@ func (d *Driver) brokerSelectors(ctx context.Context, brokers []remoting.Broker,
 			continue
 		}
 		err := d.cluster.CheckSQL(ctx, brokers, group, sub.topic, expression)
-		if _, refused := errors.AsType[*remoting.AnswerError](err); refused {
-			d.unfiltered.Do(func() {
-				d.log.Warn("bluegreen: no filter on the broker, all messages are fetched: it needs RocketMQ 5.1.3 and the setting enablePropertyFilter=true",
-					"group", group, "topic", sub.topic, "expression", expression, "error", err)
-			})
+		if remoting.IsRefusal(err) || err != nil && !d.config.BrokerFilter {
+			d.logUnfiltered(err)
 			return nil, nil
 		}
 		if err != nil {
@@ -80,23 +81,63 @@ func (d *Driver) brokerSelectors(ctx context.Context, brokers []remoting.Broker,
 	return s, nil
 }
 
-// history returns the history from which the selectors are derived. If the driver runs, it waits
-// for the first history of the process, for a limited time and only for the base group.
-func (d *Driver) history(ctx context.Context, group string) *mq.History {
-	d.mu.Lock()
-	follower := d.follower
-	d.mu.Unlock()
-	if follower == nil {
-		return d.messages.stamper.History()
+// usesFilter reports whether members try the broker filter. A caller of Join passes its own judge,
+// which may own other messages, so the default applies only after Run.
+func (d *Driver) usesFilter() bool {
+	return !d.config.NoBrokerFilter && (d.config.BrokerFilter || d.follower.Load() != nil)
+}
+
+// logUnfiltered logs once that a broker does not filter. It is a warning only if the user has asked
+// for the filter.
+func (d *Driver) logUnfiltered(err error) {
+	level := slog.LevelInfo
+	if d.config.BrokerFilter {
+		level = slog.LevelWarn
 	}
-	if group == d.config.Group {
-		ctx, cancel := context.WithTimeout(ctx, historyTimeout)
-		defer cancel()
-		if err := follower.Loaded(ctx); err != nil {
-			d.log.Warn("bluegreen: the filter on the broker goes by an old history of handovers", "group", group, "error", err)
+	d.unfiltered.Do(func() {
+		d.log.Log(context.Background(), level, "bluegreen: no filter on the broker, all messages are fetched: it needs RocketMQ 5.1.3 and the setting enablePropertyFilter=true",
+			"group", d.config.Group, "error", err)
+	})
+}
+
+// MustRejoin reports whether a broker refuses the member's filter, such as a broker that was added
+// after the join. The client would fetch nothing from it, and cannot change its selectors.
+func (m *member) MustRejoin(ctx context.Context) bool {
+	if m.selectors == nil {
+		return false
+	}
+	for topic, s := range m.selectors.byTopic {
+		route, err := m.driver.cluster.Route(ctx, topic)
+		if err == nil && remoting.IsRefusal(m.driver.cluster.CheckSQL(ctx, route.Brokers, m.group, topic, s.Expression)) {
+			return true
 		}
 	}
-	return follower.History()
+	return false
+}
+
+// history returns the history from which the selectors are derived.
+func (d *Driver) history() *mq.History {
+	if follower := d.follower.Load(); follower != nil {
+		return follower.History()
+	}
+	return d.messages.stamper.History()
+}
+
+// awaitHistory waits for the first history of the process, for a limited time. Only the selectors
+// of the base group depend on it.
+func (d *Driver) awaitHistory(ctx context.Context, group string) {
+	follower, limit := d.follower.Load(), historyGrace
+	if follower == nil || group != d.config.Group {
+		return
+	}
+	if d.config.BrokerFilter {
+		limit = historyTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	if err := follower.Loaded(ctx); err != nil && d.config.BrokerFilter {
+		d.log.Warn("bluegreen: the filter on the broker goes by an old history of handovers", "group", group, "error", err)
+	}
 }
 
 // both combines the user's selector with the expression for the messages that the group owns. If

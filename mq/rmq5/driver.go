@@ -53,6 +53,9 @@ type Config struct {
 	// SQL92 expression. The expression includes the filter of [Driver.Subscribe]. The filter does
 	// not change the owner of a message. RocketMQ 5.3.3 needs no setting for it. If a broker
 	// refuses the expression, the driver logs it once and works without the filter.
+	//
+	// It is off by default: brokers up to 5.3.0 pause after each range of messages without a match,
+	// so a group that owns few messages can fall behind.
 	BrokerFilter bool
 }
 

@@ -3,7 +3,6 @@ package remoting
 import (
 	"encoding/binary"
 	"errors"
-	"maps"
 	"slices"
 )
 
@@ -18,18 +17,23 @@ var languages = []string{
 // name, the length of the value (4) and the value.
 func (c *Command) binaryHeader() []byte {
 	e := binary.BigEndian
-	h := e.AppendUint16(nil, uint16(c.Code))
+	const fixed, perField = 21, 6 // bytes of the numbers and lengths
+	size := 0
+	for name, value := range c.Fields {
+		size += perField + len(name) + len(value)
+	}
+	h := e.AppendUint16(make([]byte, 0, fixed+len(c.Remark)+size), uint16(c.Code))
 	h = append(h, byte(max(slices.Index(languages, c.Language), 0)))
 	h = e.AppendUint16(h, uint16(c.Version))
 	h = e.AppendUint32(h, uint32(c.Opaque))
 	h = e.AppendUint32(h, uint32(c.Flag))
 	h = append(e.AppendUint32(h, uint32(len(c.Remark))), c.Remark...)
-	var fields []byte
-	for _, name := range slices.Sorted(maps.Keys(c.Fields)) {
-		fields = append(e.AppendUint16(fields, uint16(len(name))), name...)
-		fields = append(e.AppendUint32(fields, uint32(len(c.Fields[name]))), c.Fields[name]...)
+	h = e.AppendUint32(h, uint32(size))
+	for name, value := range c.Fields {
+		h = append(e.AppendUint16(h, uint16(len(name))), name...)
+		h = append(e.AppendUint32(h, uint32(len(value))), value...)
 	}
-	return append(e.AppendUint32(h, uint32(len(fields))), fields...)
+	return h
 }
 
 var errHeaderEnds = errors.New("it ends too early")

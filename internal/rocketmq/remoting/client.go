@@ -91,7 +91,7 @@ func (c *Client) Close() {
 // returns an [AnswerError]. If the connection turns out to be lost, Call sends the request once
 // more on a new connection, so requests must be idempotent. Call does not change fields.
 func (c *Client) Call(ctx context.Context, addr string, code int, fields map[string]string, body []byte) (*Command, error) {
-	answer, err := c.ask(ctx, c.options.Timeout, addr, code, fields, body)
+	answer, err := c.ask(ctx, c.options.Timeout, addr, code, maps.Clone(fields), body)
 	if err != nil {
 		return nil, err
 	}
@@ -101,11 +101,13 @@ func (c *Client) Call(ctx context.Context, addr string, code int, fields map[str
 	return answer, nil
 }
 
-// ask does the same as Call, but with its own timeout, and it returns answers with any code.
+// ask does the same as Call, but with its own timeout, and it returns answers with any code. It
+// may change fields.
 func (c *Client) ask(ctx context.Context, limit time.Duration, addr string, code int, fields map[string]string, body []byte) (*Command, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	request := &Command{Code: code, Language: Language, Version: Version, Fields: maps.Clone(fields), Body: body}
+	request := &Command{Code: code, Language: Language, Version: Version, Fields: fields, Body: body}
+	request.Binary = code == ReqPullMessage // the most frequent request; this form needs less CPU time
 	if request.Fields == nil {
 		request.Fields = map[string]string{}
 	}
@@ -125,6 +127,9 @@ func (c *Client) exchange(ctx context.Context, addr string, request *Command) (*
 		}
 		answer, err := to.call(ctx, request)
 		if errors.Is(err, errBroken) {
+			if request.Code == ReqPullMessage && request.Number("sysFlag")&pullCommits != 0 {
+				return nil, err // another member may have the queue by now
+			}
 			if !again {
 				continue
 			}

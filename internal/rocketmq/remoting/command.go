@@ -49,7 +49,7 @@ type Command struct {
 	Fields map[string]string `json:"extFields,omitempty"`
 	Body   []byte            `json:"-"`
 	// Binary selects the binary form of the header. Brokers with ROCKETMQ_SERIALIZE_TYPE=ROCKETMQ
-	// in their environment use it, but also accept JSON.
+	// in their environment answer in it. All brokers accept both forms.
 	Binary bool `json:"-"`
 }
 
@@ -70,13 +70,9 @@ func (c *Command) SetNumber(field string, n int64) { c.Fields[field] = strconv.F
 
 // Encode returns the encoded frame of a command, including its length.
 func (c *Command) Encode() ([]byte, error) {
-	header, err := json.Marshal(c)
+	header, serial, err := c.header()
 	if err != nil {
 		return nil, fmt.Errorf("header of command %d: %w", c.Code, err)
-	}
-	serial := uint32(serialJSON)
-	if c.Binary {
-		header, serial = c.binaryHeader(), serialBinary
 	}
 	if len(header) >= 1<<headerBits {
 		return nil, fmt.Errorf("header of command %d: %d bytes are too many", c.Code, len(header))
@@ -86,6 +82,14 @@ func (c *Command) Encode() ([]byte, error) {
 	frame = binary.BigEndian.AppendUint32(frame, serial<<headerBits|uint32(len(header)))
 	frame = append(frame, header...)
 	return append(frame, c.Body...), nil
+}
+
+func (c *Command) header() (header []byte, serial uint32, err error) {
+	if c.Binary {
+		return c.binaryHeader(), serialBinary, nil
+	}
+	header, err = json.Marshal(c)
+	return header, serialJSON, err
 }
 
 // ReadCommand reads the next frame. It returns io.EOF only if the stream ends between two frames.
@@ -119,7 +123,7 @@ func Decode(frame []byte) (*Command, error) {
 	var err error
 	switch serial {
 	case serialJSON:
-		err = json.Unmarshal(frame[4:4+n], c)
+		err = c.readJSONHeader(frame[4 : 4+n])
 	case serialBinary:
 		err = c.readBinaryHeader(frame[4 : 4+n])
 	default:

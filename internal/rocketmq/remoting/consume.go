@@ -110,6 +110,7 @@ func (c *Cluster) locks(ctx context.Context, b Broker, code int, group, clientID
 
 // Bits of a pull's system flag.
 const (
+	pullCommits      = 1 << 0
 	pullWaits        = 1 << 1
 	pullSubscription = 1 << 2
 )
@@ -126,6 +127,7 @@ type PullRequest struct {
 	Most         int          // maximum number of messages
 	Subscription Subscription // sent with the pull, so that no earlier heartbeat is necessary
 	Wait         time.Duration
+	Commit       int64 // offset that the broker commits when the request arrives; 0: none
 }
 
 // Pulled is the answer to a pull.
@@ -153,10 +155,13 @@ func (c *Cluster) Pull(ctx context.Context, r PullRequest) (Pulled, error) {
 	if r.Wait > 0 {
 		flags |= pullWaits
 	}
+	if r.Commit > 0 {
+		flags |= pullCommits
+	}
 	a, err := c.client.ask(ctx, r.Wait+pullSlack, addr, ReqPullMessage, map[string]string{
 		"consumerGroup": r.Group, "topic": r.Queue.Topic, "queueId": strconv.Itoa(r.Queue.ID),
 		"queueOffset": strconv.FormatInt(r.Offset, 10), "maxMsgNums": strconv.Itoa(r.Most), "sysFlag": strconv.Itoa(flags),
-		"commitOffset": "0", "suspendTimeoutMillis": strconv.FormatInt(r.Wait.Milliseconds(), 10),
+		"commitOffset": strconv.FormatInt(r.Commit, 10), "suspendTimeoutMillis": strconv.FormatInt(r.Wait.Milliseconds(), 10),
 		"subscription": r.Subscription.Text, "expressionType": r.Subscription.Kind,
 		"subVersion": strconv.FormatInt(r.Subscription.Version, 10),
 	}, nil)

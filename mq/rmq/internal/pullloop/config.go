@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// Config configures a [Loop]. All fields are required except From, Interval, Timeout, Skip and
-// Times.
+// Config configures a [Loop]. All fields are required except From, Interval, Timeout, Filter,
+// Unfiltered, Skip and Times.
 type Config struct {
 	Group, ClientID string
 	// Subscriptions contains one entry for each topic, including the topic of the group's retries.
@@ -34,6 +34,10 @@ type Config struct {
 	Timeout  time.Duration // after this time, a message in the handler is sent back; 0: never
 	MaxTries int           // after this number of attempts, a failed message becomes a dead letter
 
+	// Filter returns an SQL92 expression that replaces the subscription of a topic in the next pull,
+	// or "". If a broker refuses it, the loop calls Unfiltered and pulls without it.
+	Filter     func(topic string) string
+	Unfiltered func(error)
 	// Own reports whether the group owns a message. Messages that it does not own are skipped. Own
 	// may block until ctx ends, and then returns an error.
 	Own func(context.Context, *primitive.MessageExt) (bool, error)
@@ -79,6 +83,7 @@ type Times struct {
 	Grace  time.Duration // time that a member may be missing from the broker's list before its locks are removed
 	Settle time.Duration // time after the return of a broker in which members confirm the queues that they hold
 	Again  time.Duration // pause before a message is handled again that could not be sent back
+	Filter time.Duration // pause before a broker that has refused a filter is asked again
 }
 
 // lockLife is the time after which a broker drops a lock that was not renewed.
@@ -91,6 +96,7 @@ func (t Times) orDefault() Times {
 	}{
 		{&t.Beat, 30 * time.Second}, {&t.Renew, 20 * time.Second}, {&t.Fence, lockLife / 2}, {&t.Route, 25 * time.Second},
 		{&t.Wait, 15 * time.Second}, {&t.Grace, time.Second}, {&t.Settle, 3 * time.Second}, {&t.Again, 5 * time.Second},
+		{&t.Filter, 5 * time.Minute},
 	} {
 		if *d.of <= 0 {
 			*d.of = d.is

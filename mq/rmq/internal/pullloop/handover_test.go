@@ -336,8 +336,8 @@ func TestLockLost(t *testing.T) {
 	s.Cut(func(c rocketmq.Conn) bool { return c.ClientID != "" }) // the member then checks its lock
 	eventually.True(t, "a member again", func() bool { return len(s.Members(group)) == 1 })
 	commits := 0
-	s.Control(rocketmq.CommitOffset, func(r rocketmq.Request) rocketmq.Verdict {
-		if r.Fields["topic"] == topic {
+	s.Control(rocketmq.AnyRequest, func(r rocketmq.Request) rocketmq.Verdict {
+		if r.Fields["topic"] == topic && r.Fields["commitOffset"] == "1" {
 			commits++
 		}
 		return rocketmq.Verdict{}

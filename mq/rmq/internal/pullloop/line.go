@@ -31,6 +31,8 @@ type line struct {
 	name  *primitive.MessageQueue // the same queue, as used in messages
 	sub   *Subscription
 
+	filter filter // used only by the goroutine of run
+
 	ctx  context.Context // ends when the queue must be given up
 	stop context.CancelFunc
 	done chan struct{}
@@ -43,13 +45,14 @@ type line struct {
 	changed  chan struct{} // closed when the lease changes
 	progress progress
 	running  int           // number of begun messages that are neither completed nor given up
-	idle     chan struct{} // closed when running reaches 0
+	goal     int           // value of running for which the line waits
+	reached  chan struct{} // receives a signal when running reaches goal
 }
 
 func newLine(l *Loop, q remoting.Queue) *line {
 	x := &line{
 		Loop: l, queue: q, name: &primitive.MessageQueue{Topic: q.Topic, BrokerName: q.Broker, QueueId: q.ID}, sub: l.subs[q.Topic],
-		done: make(chan struct{}), changed: make(chan struct{}), progress: startAt(unknown, unknown),
+		done: make(chan struct{}), changed: make(chan struct{}), reached: make(chan struct{}, 1), progress: startAt(unknown, unknown),
 	}
 	x.ctx, x.stop = context.WithCancel(l.ctx)
 	return x
@@ -201,52 +204,6 @@ func (x *line) complain(failures int, what string, err error) {
 	}
 }
 
-// round pulls once, handles the messages and commits.
-func (x *line) round() error {
-	if err := x.commit(x.hard); err != nil { // retry a commit that failed before
-		return err
-	}
-	p, err := x.cluster.Pull(x.ctx, remoting.PullRequest{
-		Group: x.config.Group, Queue: x.queue, Offset: x.next(), Most: x.config.Batch, Subscription: x.sub.wire, Wait: x.config.Times.Wait,
-	})
-	if err != nil {
-		return err
-	}
-	switch p.Code {
-	case remoting.CodeSuccess:
-		msgs, err := Decode(p.Body)
-		if err != nil {
-			return err
-		}
-		x.work(msgs, p)
-	case remoting.CodePullOffsetMoved:
-		x.config.Log.Warn("bluegreen: messages of a queue are not there any more; going on where there are some",
-			"group", x.config.Group, "queue", x.String(), "offset", x.next(), "next", p.Next)
-		x.mu.Lock()
-		x.progress.reset(p.Next)
-		x.mu.Unlock()
-	default:
-		if p.Next == x.next() && p.Code == remoting.CodePullRetry {
-			pause.For(x.ctx, lockPause)
-		}
-		x.skip(p.Next)
-	}
-	if x.ctx.Err() != nil {
-		return nil // finish commits
-	}
-	return x.commit(x.hard)
-}
-
-// Decode parses the messages of a pull.
-func Decode(body []byte) (msgs []*primitive.MessageExt, err error) {
-	defer func() {
-		if v := recover(); v != nil {
-			err = fmt.Errorf("malformed messages: %v", v)
-		}
-	}()
-	return primitive.DecodeMessage(body), nil
-}
-
 var errUnsure = errors.New("it is not known whether the queue is still locked")
 
 // commit commits the current offset of the queue if the broker does not have it yet.
@@ -264,12 +221,18 @@ func (x *line) commit(ctx context.Context) error {
 	if err := x.cluster.CommitOffset(ctx, x.config.Group, x.queue, done); err != nil {
 		return err
 	}
+	x.noteCommit(done, doubted)
+	return nil
+}
+
+// noteCommit records that the broker has stored an offset. doubted is the lease's value from before
+// the request.
+func (x *line) noteCommit(offset int64, doubted time.Time) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.lease.doubted.Equal(doubted) { // otherwise the broker may have lost this commit too
-		x.progress.committed = done
+		x.progress.committed = offset
 	}
-	return nil
 }
 
 // finish waits for the begun messages and commits for the last time.

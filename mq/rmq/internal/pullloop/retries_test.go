@@ -175,6 +175,7 @@ func TestTags(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	b := newBook()
 	c := config(t, s, b.handler(""))
+	c.Times.Wait = 50 * time.Millisecond // the last message does not end a waiting pull
 	c.Subscriptions[0] = pullloop.Subscribe(topic, "TAG", "red || Aa")
 	l := start(t, c)
 	p := newProducer(t, s)
@@ -189,4 +190,43 @@ func TestTags(t *testing.T) {
 	if len(b.of("red")) != 1 || len(b.of("Aa")) != 1 {
 		t.Errorf("handled %v", b.all)
 	}
+}
+
+// A queue advances beyond a slow handler, up to a limit, and is committed only up to its message.
+func TestSlowHandler(t *testing.T) {
+	t.Parallel()
+	const span, sent = 2000, 2100
+	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
+	slow, proceed := context.WithCancel(t.Context())
+	defer proceed()
+	b := newBook()
+	c := config(t, s, func(m *primitive.MessageExt) pullloop.Result {
+		if m.QueueOffset == 1 {
+			<-slow.Done()
+		}
+		b.note(m, "", time.Now())
+		return pullloop.Result{}
+	})
+	start(t, c)
+	newProducer(t, s).sendN(sent, 1)
+	eventually.True(t, "later messages are handled", func() bool { return b.different() >= span && sum(s.Offsets(group), topic) == 1 })
+	if got := b.different(); got > span+c.Batch {
+		t.Errorf("%d messages are handled, want at most %d", got, span+c.Batch)
+	}
+	proceed()
+	eventually.True(t, "all are committed", func() bool { return sum(s.Offsets(group), topic) == sent })
+	if got, again := b.different(), b.repeated(); got != sent || again > 0 {
+		t.Errorf("%d messages are handled and %d repeated, want %d and 0", got, again, sent)
+	}
+}
+
+// Pulls commit the offsets, so that no separate request is needed.
+func TestPullCommits(t *testing.T) {
+	t.Parallel()
+	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
+	s.RefuseRequests(rocketmq.CommitOffset, -1, rocketmq.SystemBusy)
+	defer s.RefuseRequests(rocketmq.CommitOffset, 0, 0)
+	start(t, config(t, s, newBook().handler("")))
+	newProducer(t, s).sendN(5, 1)
+	eventually.True(t, "all are committed", func() bool { return sum(s.Offsets(group), topic) == 5 })
 }

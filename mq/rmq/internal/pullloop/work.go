@@ -13,17 +13,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-// work begins the messages of a pull one after the other and waits for them. If the queue must be
-// given up, the next member handles the remaining messages.
+// work begins the messages of a pull one after the other. If the queue must be given up,
+// the next member handles the remaining messages.
 func (x *line) work(msgs []*primitive.MessageExt, p remoting.Pulled) {
 	for _, m := range msgs {
 		if !x.one(m, p) {
-			x.awaitIdle()
 			return
 		}
 	}
 	x.skip(p.Next)
-	x.awaitIdle()
 }
 
 // one decides about one message and begins it if it must be handled. It returns false if no further
@@ -75,9 +73,7 @@ func (x *line) begin(m *primitive.MessageExt) bool {
 	}
 	x.mu.Lock()
 	x.progress.begin(m.QueueOffset)
-	if x.running++; x.running == 1 {
-		x.idle = make(chan struct{})
-	}
+	x.running++
 	x.mu.Unlock()
 	x.active.Add(1)
 	x.inWork.Go(func() {
@@ -95,23 +91,39 @@ func (x *line) over(offset int64, done bool) {
 	if done {
 		x.progress.end(offset)
 	}
-	if x.running--; x.running == 0 {
-		close(x.idle)
+	if x.running--; x.running <= x.goal {
+		poke(x.reached)
 	}
 }
 
 // awaitIdle blocks until all begun messages have ended or the deadline of Leave has passed.
 func (x *line) awaitIdle() {
+	for x.hard.Err() == nil && !x.hasReached(0) {
+		x.awaitRunning(0)
+	}
+}
+
+// awaitRunning blocks until at most n messages are in work, but not for longer than slowHandler.
+func (x *line) awaitRunning(n int) {
+	limit := time.NewTimer(slowHandler)
+	defer limit.Stop()
+	for !x.hasReached(n) {
+		select {
+		case <-x.reached:
+		case <-limit.C:
+			return
+		case <-x.hard.Done():
+			return
+		}
+	}
+}
+
+// hasReached sets the goal and reports whether running has reached it.
+func (x *line) hasReached(goal int) bool {
 	x.mu.Lock()
-	idle, running := x.idle, x.running
-	x.mu.Unlock()
-	if running == 0 {
-		return
-	}
-	select {
-	case <-idle:
-	case <-x.hard.Done():
-	}
+	defer x.mu.Unlock()
+	x.goal = goal
+	return x.running <= goal
 }
 
 // handle handles a message until the handler has succeeded or the broker has taken the message back
@@ -215,11 +227,12 @@ func (x *line) watch(m *primitive.MessageExt) *watched {
 	if x.config.Timeout <= 0 {
 		return w
 	}
-	// The handler may change the message in the meantime.
-	offset, copied := m.QueueOffset, primitive.MessageExt{MsgId: m.MsgId, CommitLogOffset: m.CommitLogOffset, ReconsumeTimes: m.ReconsumeTimes}
-	copied.Topic, copied.Body, copied.Flag = m.Topic, m.Body, m.Flag
-	copied.WithProperties(m.GetProperties())
+	// The handler may change the fields of the message. Its properties have a lock.
+	offset, id, position, tries, topic, body, flag := m.QueueOffset, m.MsgId, m.CommitLogOffset, m.ReconsumeTimes, m.Topic, m.Body, m.Flag
 	w.timer = time.AfterFunc(x.config.Timeout, func() {
+		copied := primitive.MessageExt{MsgId: id, CommitLogOffset: position, ReconsumeTimes: tries}
+		copied.Topic, copied.Body, copied.Flag = topic, body, flag
+		copied.WithProperties(m.GetProperties())
 		if w.state.Load() != inHandler || x.sendBack(&copied, firstRetryLevel+int(copied.ReconsumeTimes)) != nil {
 			return
 		}
