@@ -1,6 +1,7 @@
 package rmq
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,10 +40,11 @@ func (a *Admin) unconfirmed(ctx context.Context, b remoting.Broker) (map[string]
 		}
 	}
 	now := time.Now()
-	err := a.cluster.ReadTimers(ctx, b, points, now.Add(-age), func(stored []byte) error {
+	err := a.cluster.ReadCheckpoints(ctx, b, points, age, func(stored []byte) error {
 		msgs, err := pullloop.Decode(stored)
 		for _, m := range msgs {
-			if remoting.IsReviveTopic(m.GetProperty(primitive.PropertyRealTopic)) {
+			isCopy := m.GetProperty("TIMER_DEQUEUE_MS") != "" // of a timer message that was read before
+			if !isCopy && remoting.IsReviveTopic(cmp.Or(m.GetProperty(primitive.PropertyRealTopic), m.Topic)) {
 				err = errors.Join(err, points.Add(m.GetTags(), m.Body))
 			}
 		}

@@ -41,6 +41,9 @@ type Config struct {
 	// returns the members of a group and its backlog. It may be empty if Endpoint refers to that
 	// port (8080 by default), which accepts both protocols.
 	Remoting string
+	// NameServers, if set, lets the driver read the backlog from the brokers themselves. Proxies
+	// that run in the process of a broker (local mode) do not answer these requests.
+	NameServers []string
 	// Credentials are used for clusters with access control.
 	Credentials credentials.SessionCredentials
 	// TLS is the configuration for proxies that require TLS; nil: no TLS. It does not apply to
@@ -67,6 +70,7 @@ type Driver struct {
 	endpoints *v2.Endpoints
 	proxies   *proxies
 	remoting  *remoting.Cluster
+	offsets   *remoting.Cluster // for the backlog; may be the same as remoting
 	names     *clientid.Instances
 	log       *slog.Logger
 
@@ -110,11 +114,19 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	}
 	signed := remoting.Credentials{AccessKey: c.Credentials.AccessKey, SecretKey: c.Credentials.AccessSecret, SecurityToken: c.Credentials.SecurityToken}
 	client := m.client()
-	return &Driver{
+	d := &Driver{
 		messages: m, config: c, endpoints: endpoints, log: client.Logger(), names: clientid.New(client.Identity()),
 		proxies:  &proxies{config: c, conns: map[string]*grpc.ClientConn{}},
 		remoting: remoting.NewProxied(proxied, remoting.Options{Credentials: signed}),
-	}, nil
+	}
+	if d.offsets = d.remoting; len(c.NameServers) > 0 {
+		names, err := remoting.ParseNameServers(c.NameServers...)
+		if err != nil {
+			return nil, fmt.Errorf("RocketMQ consumer %s: name servers: %w", c.Group, err)
+		}
+		d.offsets = remoting.NewCluster(names, remoting.Options{Credentials: signed})
+	}
+	return d, nil
 }
 
 // parseProxies returns the addresses in a text as host:port. Proxies have no default port.
@@ -211,5 +223,6 @@ func (d *Driver) unfiltered(group, topic string, why error) {
 func (d *Driver) Close() error {
 	d.proxies.close()
 	d.remoting.Close()
+	d.offsets.Close()
 	return nil
 }

@@ -72,7 +72,11 @@ func (d *Driver) Backlog(ctx context.Context, group string) (int64, error) {
 	for _, s := range d.subscribed() {
 		topics = append(append(topics, s.topic), remoting.ProxyRetryTopics(group, s.topic)...)
 	}
-	return d.remoting.Backlog(ctx, group, topics...)
+	n, err := d.offsets.Backlog(ctx, group, topics...)
+	if errors.Is(err, context.DeadlineExceeded) && d.offsets == d.remoting {
+		err = fmt.Errorf("%w; if the proxy runs in local mode, set Config.NameServers", err)
+	}
+	return n, err
 }
 
 // noExpression is an invalid expression that every broker refuses.

@@ -3,6 +3,7 @@ package remoting
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -10,7 +11,8 @@ import (
 
 // A broker records each delivery to a gRPC consumer, and each delay before a retry, as a
 // checkpoint. Checkpoints and their confirmations are timer messages for a revive topic. When a
-// checkpoint is due, the broker moves its unconfirmed messages to the group's retry topic.
+// checkpoint is due, the broker moves its unconfirmed messages to the group's retry topic. A
+// checkpoint that is due within a second is stored in the revive topic at once.
 const (
 	timerTopic   = "rmq_sys_wheel_timer"
 	revivePrefix = "rmq_sys_REVIVE_LOG_"
@@ -25,7 +27,7 @@ func IsReviveTopic(topic string) bool { return strings.HasPrefix(topic, revivePr
 // Checkpoints tracks the messages of one broker that gRPC consumers have received and not
 // confirmed. The zero value is empty. It is not safe for concurrent use.
 type Checkpoints struct {
-	next int64 // offset in the timer topic
+	next map[Queue]int64 // offsets up to which the queues are read
 	due  map[delivery]time.Time
 }
 
@@ -44,7 +46,7 @@ type delivery struct {
 	offset int64
 }
 
-// Add applies a message for a revive topic. Call it in the order of the timer topic.
+// Add applies a message for a revive topic. Call it in the order of [Cluster.ReadCheckpoints].
 func (p *Checkpoints) Add(tag string, body []byte) error {
 	var r struct {
 		checkpoint
@@ -90,24 +92,44 @@ func (p *Checkpoints) Waiting(now time.Time) map[string]int64 {
 	return counts
 }
 
-// ReadTimers calls each with the timer messages that a broker has stored since the given time,
-// except those that an earlier call with p has read.
-func (c *Cluster) ReadTimers(ctx context.Context, b Broker, p *Checkpoints, since time.Time, each func(stored []byte) error) error {
-	q := Queue{Topic: timerTopic, Broker: b.Name}
+// ReadCheckpoints calls each with the timer messages of a broker up to the given age, and with the
+// recent messages of its revive topic. It omits those that an earlier call with p has read.
+func (c *Cluster) ReadCheckpoints(ctx context.Context, b Broker, p *Checkpoints, age time.Duration, each func(stored []byte) error) error {
+	revive, err := c.Route(ctx, revivePrefix+b.Cluster)
+	if errors.Is(err, ErrNoTopic) { // before RocketMQ 5
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if p.next == nil {
+		p.next = map[Queue]int64{}
+	}
+	now := time.Now()
+	err = c.readSince(ctx, Queue{Topic: timerTopic, Broker: b.Name}, p, now.Add(-age), each)
+	for _, q := range revive.Queues {
+		if err == nil && q.Broker == b.Name {
+			err = c.readSince(ctx, q, p, now.Add(-reviveGrace), each)
+		}
+	}
+	return err
+}
+
+func (c *Cluster) readSince(ctx context.Context, q Queue, p *Checkpoints, since time.Time, each func(stored []byte) error) error {
 	end, err := c.MaxOffset(ctx, q)
-	if err != nil || end == p.next {
+	if err != nil || end == p.next[q] {
 		return err
 	}
 	first, err := c.SearchOffset(ctx, q, since)
 	if err != nil {
 		return err
 	}
-	first = max(first, p.next)
+	first = max(first, p.next[q])
 	if err = c.browse(ctx, q, first, each); HasCode(err, CodeTopicMissing) { // older brokers hide the topic
 		err = c.browseIndex(ctx, q, first, each)
 	}
 	if err == nil {
-		p.next = end // the next call may read later messages again, with the same result
+		p.next[q] = end // the next call may read later messages again, with the same result
 	}
 	return err
 }
