@@ -14,7 +14,7 @@ import (
 // minutes.
 func TestRocketMQConformance(t *testing.T) {
 	t.Parallel()
-	levels := make([]time.Duration, 18)
+	levels := make([]time.Duration, 19)
 	for i := range levels {
 		levels[i] = time.Second
 	}

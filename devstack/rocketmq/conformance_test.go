@@ -1,6 +1,7 @@
 package rocketmq_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -10,10 +11,7 @@ import (
 
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	levels := rocketmq.DefaultDelayLevels()
-	for i := range levels {
-		levels[i] /= 10
-	}
+	levels := slices.Repeat([]time.Duration{100 * time.Millisecond}, 19)
 	srv := rocketmq.RunT(t, rocketmq.WithDelayLevels(levels...), rocketmq.WithPropertyFilter(),
 		rocketmq.WithTransactionChecks(100*time.Millisecond, 100*time.Millisecond, 3))
 	conformance.Run(t, conformance.Target{

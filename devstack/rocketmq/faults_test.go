@@ -139,9 +139,7 @@ func TestLostAnswer(t *testing.T) {
 	srv.LoseAnswers(devstack.Send, -1) // the client makes up to three attempts
 	unanswered(t, srv, p, "a")
 	srv.LoseAnswers(devstack.Send, 0)
-	if err := send(t.Context(), p, "a"); err != nil {
-		t.Error(err)
-	}
+	sendSoon(t, p, "a")
 	if n := len(srv.Messages("orders")); n < 2 {
 		t.Errorf("%d messages are stored, want at least 2: the first was applied", n)
 	}

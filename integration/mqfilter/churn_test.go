@@ -17,7 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// testChurn covers groups with two members each: one with the filter and one that knows an older
+// testChurn covers groups with two members each: one with queue locks and one that knows an older
 // history. The members leave and join in turn under load. The group that owns a message must handle
 // it, whatever its properties are.
 func testChurn(t *testing.T, s *rocketmq.Server) {
@@ -32,7 +32,7 @@ func testChurn(t *testing.T, s *rocketmq.Server) {
 		Driver: func(node int, _ string, handled func(string)) (mq.Driver, error) {
 			history := rmq.WithHistory(func() *mq.History { return known[node%2] })
 			d, err := rmq.New(tracing.New(of), history).Driver(rmq.Config{
-				Group: w.sub.Group, NameServers: w.names, BrokerFilter: true,
+				Group: w.sub.Group, NameServers: w.names, BrokerFilter: true, QueueLock: node%2 == 0,
 				Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 			})
 			if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 )
@@ -53,7 +54,7 @@ func testKinds(t *testing.T, s *rocketmq.Server) {
 		}
 	}
 	w.put(all...)
-	d := w.driver(h, consumer.MessageSelector{}, rmq.Config{BrokerFilter: true})
+	d := w.driver(h, consumer.MessageSelector{}, rmq.Config{BrokerFilter: true, QueueLock: true}) // the client would commit 20 s later
 	members := map[byte]mq.Member{}
 	for i, g := range w.groups() {
 		members["nbg"[i]] = w.join(d, g, h)
@@ -78,6 +79,12 @@ func testKinds(t *testing.T, s *rocketmq.Server) {
 
 // testSelectors checks that the filter does not change the selection of the user's selector.
 func testSelectors(t *testing.T, s *rocketmq.Server) {
+	checkSelectors(t, s, false)
+	checkSelectors(t, s, true)
+}
+
+func checkSelectors(t *testing.T, s *rocketmq.Server, queueLock bool) {
+	t.Helper()
 	for i, tt := range []struct {
 		selector consumer.MessageSelector
 		want     string // tags
@@ -86,7 +93,7 @@ func testSelectors(t *testing.T, s *rocketmq.Server) {
 		{consumer.MessageSelector{Type: consumer.TAG, Expression: "*"}, "a it's Aa BB none"},
 		{consumer.MessageSelector{Type: consumer.SQL92, Expression: "TAGS = 'a' OR TAGS IS NULL -- and no more"}, "a none"},
 	} {
-		w := newTestSubscription(t, s, fmt.Sprint("selectors", i))
+		w := newTestSubscription(t, s, fmt.Sprintf("selectors-%d-%t", i, queueLock))
 		h := w.history(1)
 		var want []string
 		for _, tag := range []string{"a", "it's", "Aa", "BB", "none"} { // Aa and BB have the same hash
@@ -98,7 +105,7 @@ func testSelectors(t *testing.T, s *rocketmq.Server) {
 				}
 			}
 		}
-		d := w.driver(h, tt.selector, rmq.Config{BrokerFilter: true})
+		d := w.driver(h, tt.selector, rmq.Config{BrokerFilter: true, QueueLock: queueLock})
 		for _, g := range w.groups() {
 			w.join(d, g, h)
 		}
@@ -119,19 +126,22 @@ func testSelectors(t *testing.T, s *rocketmq.Server) {
 // testMixed covers groups with members with and without the filter, and members that joined at
 // different epochs. No message may be lost, whichever member's expression the broker uses.
 func testMixed(t *testing.T, s *rocketmq.Server) {
-	for _, order := range []string{"with first", "without first", "epochs"} {
+	for _, order := range []string{"with first", "without first", "epochs", "locks first", "locks last"} {
 		w := newTestSubscription(t, s, strings.ReplaceAll(order, " ", "-"))
 		h := w.history(3)
 		with, without := w.driver(h, consumer.MessageSelector{}, rmq.Config{BrokerFilter: true}), w.driver(h, consumer.MessageSelector{}, rmq.Config{})
 		early := w.driver(w.history(1), consumer.MessageSelector{}, rmq.Config{BrokerFilter: true})
-		drivers := map[string][]*rmq.Driver{"with first": {with, without}, "without first": {without, with}, "epochs": {early, with}}[order]
+		locks := w.driver(h, consumer.MessageSelector{}, rmq.Config{BrokerFilter: true, QueueLock: true})
+		drivers := map[string][]*rmq.Driver{
+			"with first": {with, without}, "without first": {without, with}, "epochs": {early, with}, "locks first": {locks, without}, "locks last": {with, locks},
+		}[order]
 		var members []mq.Member
 		for _, d := range drivers {
 			for _, g := range w.groups() {
 				members = append(members, w.join(d, g, h))
 			}
 		}
-		const n = 600
+		n := len(kinds) * soak.Pick(4, 32) // each kind reaches each queue
 		owners := map[string]string{}
 		for i := range n {
 			k := kinds[i%len(kinds)]

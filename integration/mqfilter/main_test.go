@@ -6,7 +6,6 @@ import (
 	"os"
 	"sync"
 	"testing"
-	"time"
 
 	client "github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/consumer"
@@ -16,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -69,7 +69,7 @@ func newTestSubscription(t *testing.T, s *rocketmq.Server, name string) *testSub
 		do(t, admin.EnsureGroup(t.Context(), g))
 	}
 	w.send, err = client.NewProducer(producer.WithNsResolver(primitive.NewPassthroughResolver(w.names)),
-		producer.WithGroupName("p-"+name), producer.WithInstanceName("p-"+name))
+		producer.WithGroupName("p-"+name), producer.WithInstanceName("p-"+name), producer.WithSendMsgTimeout(eventually.Limit))
 	do(t, err)
 	do(t, w.send.Start())
 	t.Cleanup(func() { _ = w.send.Shutdown() })
@@ -137,7 +137,7 @@ func (w *testSubscription) join(d *rmq.Driver, group string, h *mq.History) mq.M
 	m, err := d.Join(w.t.Context(), group, w.judge(group, h))
 	do(w.t, err)
 	w.t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		defer cancel()
 		do(w.t, m.Leave(ctx))
 	})

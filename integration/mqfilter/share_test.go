@@ -4,10 +4,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"math"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
@@ -29,7 +27,7 @@ type by struct {
 // testShare covers a colour with a share of 1:99 at stage consuming. It must handle its share of
 // the messages that start a request and none of the base group, and must not fetch others.
 func testShare(t *testing.T, s *rocketmq.Server) {
-	const coloured, base, part = 3000, 300, 0.01
+	const coloured, base = 3000, 300
 	w := newTestSubscription(t, s, "share")
 	source, err := sdk.NewMemorySource(&sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: channel, Revision: 17, State: sdk.Active, Services: []string{"shop"},
@@ -74,8 +72,12 @@ func testShare(t *testing.T, s *rocketmq.Server) {
 	do(t, history.Loaded(t.Context()))
 	do(t, shop.WaitLoaded(t.Context()))
 	stamping := rmq.New(tracing.New(shop), rmq.WithHistory(history.History)).Producer(w.send)
-	for i := range coloured {
-		_, err := stamping.SendSync(t.Context(), primitive.NewMessage(w.sub.Topic, fmt.Appendf(nil, "coloured %d", i)))
+	for i := range coloured / inRequest {
+		var batch []*primitive.Message // each message begins its own request
+		for j := range inRequest {
+			batch = append(batch, primitive.NewMessage(w.sub.Topic, fmt.Appendf(nil, "coloured %d %d", i, j)))
+		}
+		_, err := stamping.SendSync(t.Context(), batch...)
 		do(t, err)
 	}
 	for i := range base {
@@ -98,9 +100,9 @@ func testShare(t *testing.T, s *rocketmq.Server) {
 	if n := counts[by{sdk.Blue, w.sub.Group}]; n > 0 {
 		t.Errorf("blue handled %d messages of base", n)
 	}
-	got, sigma := float64(counts[by{sdk.Blue, w.sub.Group + "__blue"}]), math.Sqrt(coloured*part*(1-part))
-	if math.Abs(got-coloured*part) > 5*sigma { // fails in one of a million correct runs
-		t.Errorf("blue handled %v of %d, want %v ± %.0f", got, coloured, coloured*part, 5*sigma)
+	got := counts[by{sdk.Blue, w.sub.Group + "__blue"}]
+	if got < 6 || got > 62 { // binomial with a mean of 30: fails in about one of ten million correct runs
+		t.Errorf("blue handled %d of %d, want 6 to 62", got, coloured)
 	}
 	if n := fetched[sdk.Blue]; n > coloured/10 {
 		t.Errorf("blue fetched %d messages, for %v that it handled", n, got)
@@ -112,7 +114,7 @@ func newClient(t *testing.T, source sdk.Source, id sdk.Identity) *sdk.Client {
 	c, err := sdk.NewClient(id, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
 	do(t, err)
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		defer cancel()
 		do(t, c.Shutdown(ctx))
 	})

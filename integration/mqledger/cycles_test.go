@@ -169,7 +169,7 @@ func cycle(t *testing.T, d *rmq.Driver, group string, book *turns, number *atomi
 		book.mu.Lock()
 		book.leaving[i] = leaving
 		book.mu.Unlock()
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		do(t, m.Leave(ctx))
 		cancel()
 		leaves = append(leaves, time.Since(leaving))

@@ -1,6 +1,7 @@
 package mqledger_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,6 +20,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
@@ -59,12 +62,12 @@ func (a *arrivals) handle(ctx context.Context, msgs ...*primitive.MessageExt) (c
 func testDelayed(t *testing.T, names []string) {
 	got := &arrivals{groups: map[string][]string{}}
 	admin, rules := newAdmin(t, names), startLater(t, names, got)
-	held := map[string]bool{}
+	var held atomic.Bool
 	desk := handover.New(store.New(rules), admin, handover.WithTimeout(eventually.Limit), handover.WithPoll(200*time.Millisecond), handover.WithSettle(time.Second),
 		handover.WithObserver(func(e handover.Event) {
 			if w, ok := e.(handover.Waiting); ok {
 				for _, h := range w.Holds {
-					held[h.Group+": "+h.Detail] = true
+					held.CompareAndSwap(false, h.Group == "later__blue" && strings.Contains(h.Detail, " delayed"))
 				}
 			}
 		}))
@@ -73,8 +76,10 @@ func testDelayed(t *testing.T, names []string) {
 		do(t, err)
 	}
 	commit := make(chan struct{})
-	ended := sendLater(t, names, rules, commit)
-	awaitDelayed(t, admin)
+	begun, begin := context.WithCancel(t.Context())
+	defer begin()
+	ended := sendLater(t, names, rules, transaction{begin, commit})
+	eventually.True(t, "the transaction has begun", func() bool { return begun.Err() != nil })
 
 	retired := make(chan error, 1)
 	go func() {
@@ -82,6 +87,8 @@ func testDelayed(t *testing.T, names []string) {
 		retired <- err
 	}()
 	eventually.True(t, "all are handled but that of the transaction", func() bool { return got.count() == 4 })
+	held.Store(false)
+	eventually.True(t, "the way back waits for the transaction", held.Load)
 	select {
 	case err := <-retired:
 		t.Fatalf("the way back did not wait for the transaction: %v", err)
@@ -90,11 +97,6 @@ func testDelayed(t *testing.T, names []string) {
 	close(commit)
 	do(t, <-ended)
 	do(t, <-retired)
-	if !slices.ContainsFunc(slices.Collect(maps.Keys(held)), func(h string) bool {
-		return strings.HasPrefix(h, "later__blue: ") && strings.Contains(h, " delayed")
-	}) {
-		t.Errorf("the way back did not wait for delayed messages, but for %v", slices.Sorted(maps.Keys(held)))
-	}
 	got.check(t)
 }
 
@@ -138,10 +140,14 @@ func (a *arrivals) check(t *testing.T) {
 	}
 }
 
-// transaction is committed when commit is closed.
-type transaction struct{ commit <-chan struct{} }
+// transaction calls begin when the broker has its message. It is committed when commit is closed.
+type transaction struct {
+	begin  func()
+	commit <-chan struct{}
+}
 
 func (tr transaction) ExecuteLocalTransaction(*primitive.Message) primitive.LocalTransactionState {
+	tr.begin()
 	<-tr.commit
 	return primitive.CommitMessageState
 }
@@ -152,7 +158,7 @@ func (transaction) CheckLocalTransaction(*primitive.MessageExt) primitive.LocalT
 
 // sendLater sends one message of each kind, including one of the base group. The transaction ends
 // later.
-func sendLater(t *testing.T, names []string, rules *store.Memory, commit <-chan struct{}) (ended <-chan error) {
+func sendLater(t *testing.T, names []string, rules *store.Memory, tr transaction) (ended <-chan error) {
 	t.Helper()
 	doc, err := rules.Load(t.Context(), mq.DataID)
 	do(t, err)
@@ -178,41 +184,55 @@ func sendLater(t *testing.T, names []string, rules *store.Memory, commit <-chan 
 		}
 		send(t, p, msg)
 	}
-	transactions, err := client.NewTransactionProducer(transaction{commit}, producer.WithNsResolver(primitive.NewPassthroughResolver(names)),
+	transactions, err := client.NewTransactionProducer(tr, producer.WithNsResolver(primitive.NewPassthroughResolver(names)),
 		producer.WithGroupName("p-transactions"), producer.WithInstanceName("p-transactions"))
 	do(t, err)
 	do(t, transactions.Start())
 	t.Cleanup(func() { _ = transactions.Shutdown() })
 	done := make(chan error, 1)
 	go func() {
-		_, err := transactions.SendMessageInTransaction(context.Background(), message("transaction", blue))
+		m := message("transaction", blue)
+		m.WithProperty("CHECK_IMMUNITY_TIME_IN_SECONDS", "600") // otherwise the broker gives it up after 15 checks
+		_, err := transactions.SendMessageInTransaction(context.Background(), m)
 		done <- err
 	}()
 	return done
 }
 
-// awaitDelayed waits until the broker has reported each of the messages as delayed.
-func awaitDelayed(t *testing.T, b handover.Broker) {
-	t.Helper()
-	want := map[string]int64{"later blue": 2, "later base": 1, "later unknown": 1, "%RETRY%later__blue": 1}
-	most := map[string]int64{}
-	eventually.True(t, fmt.Sprintf("the broker holds back %v", want), func() bool {
-		now := map[string]int64{}
-		do(t, b.Delayed(t.Context(), func(topic string, s *mq.Stamp, n int64) {
-			switch {
-			case topic != later.Topic:
-			case s == nil:
-				topic += " unknown"
-			case mq.Decision(s.Text, release) == sdk.Neutral:
-				topic += " base"
-			default:
-				topic += " " + mq.Decision(s.Text, release).String()
+// testDelayedListed checks that the broker lists each kind of delayed message with its stamp, also
+// at a delay level above 18.
+func testDelayedListed(t *testing.T, names []string) {
+	const name = "listed"
+	admin, cluster := newAdmin(t, names), remoting.NewCluster(names, remoting.Options{Timeout: eventually.Limit})
+	defer cluster.Close()
+	do(t, admin.EnsureTopic(t.Context(), name, 1))
+	do(t, admin.EnsureGroup(t.Context(), name))
+	p := startProducer(t, names, name)
+	put := func(text, property string, value int) *primitive.SendResult {
+		m := primitive.NewMessage(name, []byte(text))
+		m.WithProperty(tracing.Key, text)
+		m.WithProperty(property, strconv.Itoa(value))
+		return send(t, p, m)
+	}
+	put("#18", primitive.PropertyDelayTimeLevel, rocketmq.CommonHourLevel)
+	put("#19", primitive.PropertyDelayTimeLevel, rocketmq.CommonHourLevel+1)
+	put("#1", "TIMER_DELAY_SEC", 3600)
+	position, err := strconv.ParseInt(put("#2", "", 0).OffsetMsgID[16:], 16, 64) // after the broker's address
+	do(t, err)
+	do(t, cluster.SendBack(t.Context(), remoting.Returned{
+		Group: name, Broker: rocketmq.BrokerName, Topic: name, LogOffset: position, Level: rocketmq.CommonHourLevel, MaxTries: 1,
+	}))
+	want := map[string]int64{"listed#18": 1, "listed#19": 1, "listed": 1, "%RETRY%listed#2": 1}
+	eventually.NoError(t, "all are listed", func() error {
+		got := map[string]int64{}
+		err := admin.Delayed(t.Context(), func(topic string, s *mq.Stamp, n int64) {
+			if strings.HasSuffix(topic, name) {
+				got[topic+cmp.Or(s, &mq.Stamp{}).Text] += n
 			}
-			now[topic] += n
-		}))
-		for topic := range want {
-			most[topic] = max(most[topic], now[topic])
+		})
+		if err == nil && !maps.Equal(got, want) {
+			return fmt.Errorf("got %v, want %v", got, want)
 		}
-		return maps.Equal(most, want)
+		return err
 	})
 }

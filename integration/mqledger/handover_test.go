@@ -84,19 +84,12 @@ func (w *testSubscriber) late() {
 	w.t.Helper()
 	do(w.t, w.prepare())
 	do(w.t, w.gate.shut(w.t.Context()))
+	done := make(chan error, 1)
+	go func() { done <- w.commit() }()
+	eventually.True(w.t, "a message is held", func() bool { return w.held.history.Held() > 0 })
 	// After a longer wait, the node would assume that the epoch was never published.
 	limit := time.AfterFunc(15*time.Second, func() { _ = w.gate.open(context.Background()) })
 	defer limit.Stop()
-	done := make(chan error, 1)
-	go func() { done <- w.commit() }()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for w.held.history.Held() == 0 && w.gate.isShut() {
-		<-tick.C
-	}
-	if !w.gate.isShut() {
-		w.t.Error("no message was held")
-	}
 	w.drain(sdk.Blue, nil)
 	do(w.t, w.gate.open(w.t.Context()))
 	do(w.t, <-done)

@@ -1,7 +1,9 @@
 package mqledger_test
 
 import (
+	"cmp"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -12,7 +14,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -24,19 +28,23 @@ func TestMain(m *testing.M) {
 	os.Exit(loopback.Shared(m, rocketmq.Prepare))
 }
 
-// queueLockEnv, if set to 1, makes all members use queue locks.
+// queueLockEnv makes all members use queue locks if it is 1, and none if it is 0. By default every
+// second node uses them, as during an upgrade.
 const queueLockEnv = "BLUEGREEN_LEDGER_QUEUELOCK"
 
-func withQueueLock() bool { return os.Getenv(queueLockEnv) == "1" }
+func withQueueLock(node int) bool {
+	return cmp.Or(os.Getenv(queueLockEnv), strconv.Itoa(node%2)) == "1"
+}
 
 // queues is the initial number of queues of a topic.
 const queues = 4
 
 // TestOnTheRealBroker tests the consumers of the module with a real RocketMQ.
 func TestOnTheRealBroker(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]func(*testing.T, []string){
 		"cycles": testCycles, "memberships": testMemberships, "rules": testRules, "delayed": testDelayed, "many": testMany, "lane": testLane,
-		"retries": testRetries,
+		"retries": testRetries, "long group": testLongGroup, "delayed are listed": testDelayedListed,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -45,12 +53,20 @@ func TestOnTheRealBroker(t *testing.T) {
 	}
 }
 
-// TestReleases uses a separate broker, because it restarts it.
+// TestReleases uses a separate broker, because it restarts it. The broker answers with binary
+// headers.
 func TestReleases(t *testing.T) {
 	t.Parallel()
 	opts := rocketmq.Common()
-	opts.Proxy = false
+	opts.Proxy, opts.Env = false, []string{"ROCKETMQ_SERIALIZE_TYPE=ROCKETMQ"}
+	// With the filter, offsets advance later and each return to one group takes seconds longer.
+	opts.Properties["enablePropertyFilter"] = strconv.FormatBool(soak.On() || os.Getenv(queueLockEnv) != "")
 	s := rocketmq.RunT(t, opts)
+	raw := remoting.NewClient(remoting.Options{Timeout: eventually.Limit})
+	defer raw.Close()
+	if answer, err := raw.Call(t.Context(), s.Broker().Addr(), remoting.ReqGetAllGroups, nil, nil); err != nil || !answer.Binary {
+		t.Fatalf("the broker does not answer with a binary header: %v", err)
+	}
 	testReleases(t, broker{
 		names: s.NameServer().Addr(),
 		grow:  func(topic string, queues int) error { return s.CreateTopic(t.Context(), topic, queues) },
@@ -108,16 +124,18 @@ func startProducer(t *testing.T, names []string, name string) client.Producer {
 
 // send sends a message. It retries while the broker is too busy, which the broker reports if a
 // request has waited for more than 200 ms.
-func send(t *testing.T, p client.Producer, m *primitive.Message) {
+func send(t *testing.T, p client.Producer, m *primitive.Message) (result *primitive.SendResult) {
 	t.Helper()
 	eventually.True(t, "the broker is not too busy", func() bool {
-		_, err := p.SendSync(t.Context(), m)
+		var err error
+		result, err = p.SendSync(t.Context(), m)
 		if err != nil && strings.Contains(err.Error(), "CODE: 2,") {
 			return false
 		}
 		do(t, err)
 		return true
 	})
+	return result
 }
 
 func do(t *testing.T, err error) {

@@ -21,7 +21,7 @@ import (
 )
 
 // testMany migrates all subscriptions of several services. Each service has a blue and a green
-// process with the usual delays of reports.
+// process.
 func testMany(t *testing.T, names []string) {
 	services, each := soak.Pick(3, 5), soak.Pick(4, 10)
 	admin := newAdmin(t, names)
@@ -74,7 +74,8 @@ func testMany(t *testing.T, names []string) {
 // startProcess starts a process with several subscribers.
 func startProcess(t *testing.T, names []string, rules *store.Memory, id sdk.Identity, handle rmq.Handler, subs ...mq.Subscription) {
 	t.Helper()
-	c, err := sdk.NewClient(id, rules, sdk.WithLastGoodFile(""), sdk.WithReporter(rules.Reporter()), sdk.WithLogger(slog.New(slog.DiscardHandler)))
+	c, err := sdk.NewClient(id, rules, sdk.WithLastGoodFile(""), sdk.WithReporter(rules.Reporter()), sdk.WithJitter(soon),
+		sdk.WithLogger(slog.New(slog.DiscardHandler)))
 	do(t, err)
 	t.Cleanup(func() { do(t, c.Shutdown(context.Background())) })
 	history := mq.Follow(c)

@@ -37,9 +37,9 @@ func testMemberships(t *testing.T, names []string) {
 	messages, p := rmq.New(tracing.New(c)), startProducer(t, names, "memberships")
 	report, err := mqledger.Run(t.Context(), mqledger.Config{
 		Nodes: 2, Groups: groups, Producers: 4, Messages: 2000, Pause: 5 * time.Millisecond, Churn: 300 * time.Millisecond,
-		Driver: func(_ int, _ string, handled func(string)) (mq.Driver, error) {
+		Driver: func(node int, _ string, handled func(string)) (mq.Driver, error) {
 			d, err := messages.Driver(rmq.Config{
-				Group: members.Group, NameServers: names, QueueLock: withQueueLock(),
+				Group: members.Group, NameServers: names, QueueLock: withQueueLock(node),
 				Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 			})
 			if err != nil {
@@ -72,6 +72,9 @@ func testMemberships(t *testing.T, names []string) {
 		report.LongestLeave.Round(time.Millisecond), report.ByGroup)
 	if err := report.Err(); err != nil {
 		t.Error(err)
+	}
+	if withQueueLock(0) && report.Duplicates > 0 {
+		t.Errorf("%d messages were repeated although all members lock their queues", report.Duplicates)
 	}
 	if report.Forced > 0 {
 		t.Errorf("%d of %d leaves failed", report.Forced, report.Leaves)

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -58,7 +59,7 @@ func startSubscriber(color sdk.Color, names string, source sdk.Source, reports s
 	}
 	history := mq.Follow(client)
 	d, err := rmq.New(tracing.New(client), rmq.WithHistory(history.History)).Driver(rmq.Config{
-		Group: orders.Group, NameServers: []string{names}, QueueLock: withQueueLock(),
+		Group: orders.Group, NameServers: []string{names}, QueueLock: withQueueLock(int(color)),
 		Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 	})
 	if err != nil {
@@ -119,7 +120,7 @@ func (s *subscriber) ready(ctx context.Context, p position) error {
 }
 
 func (s *subscriber) stop() error {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 	defer cancel()
 	return s.client.Shutdown(ctx)
 }

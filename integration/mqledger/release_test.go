@@ -150,7 +150,7 @@ func testReleases(t *testing.T, b broker) {
 		t.Logf("%v: %d rounds, %d sent, %d handled", time.Since(begin).Round(time.Second), rounds+1, w.load.sent.Load(), w.count())
 	}
 	w.load.end()
-	do(t, w.ledger.Await(t.Context(), time.Minute))
+	do(t, w.ledger.Await(t.Context(), eventually.Limit))
 	w.check()
 	for name, took := range w.took {
 		t.Logf("%s: %s", name, spread(took))

@@ -4,14 +4,17 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"strings"
 	"sync"
 	"testing"
 
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
+	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -35,7 +38,8 @@ func testRetries(t *testing.T, names []string) {
 			withRetryQueues(t, brokers[0], sub.Group, 4)
 			do(t, cluster.EnsureTopic(t.Context(), brokers, remoting.RetryTopic(mq.GroupOf(sub.Group, sdk.Blue)), 1))
 			do(t, admin.Prepare(t.Context(), sub))
-			failOnce(t, names, sub, queueLock)
+			sendSome(t, names, sub.Topic, 40)
+			failOnce(t, names, sub, queueLock, 40)
 		})
 	}
 }
@@ -51,11 +55,64 @@ func withRetryQueues(t *testing.T, b remoting.Broker, group string, queues int) 
 	do(t, err)
 }
 
-// failOnce sends 40 messages that each fail once in the blue group, and waits until all have been
-// delivered again.
-func failOnce(t *testing.T, names []string, sub mq.Subscription, queueLock bool) {
+// testLongGroup covers an existing group whose name is too long for a retry topic.
+func testLongGroup(t *testing.T, names []string) {
+	sub := mq.Subscription{Group: strings.Repeat("g", 115), Topic: "long-group"}
+	admin := newAdmin(t, names)
+	do(t, admin.EnsureTopic(t.Context(), sub.Topic, queues))
+	do(t, admin.EnsureGroup(t.Context(), mq.GroupOf(sub.Group, sdk.Blue)))
+	sendSome(t, names, sub.Topic, 12)
+	failOnce(t, names, sub, false, 12)
+}
+
+// TestReadOnlyBroker covers a broker with brokerPermission=4 next to a writable one. It refuses to
+// take failed messages back, and each of them must still be retried.
+func TestReadOnlyBroker(t *testing.T) {
+	if !soak.On() {
+		t.Skipf("of the long form, %s=1: needs two separate brokers", soak.Env)
+	}
+	opts := rocketmq.Common()
+	opts.Proxy = false
+	first := rocketmq.RunT(t, opts)
+	names := []string{first.NameServer().Addr()}
+	opts.Properties, opts.OtherNameServers = map[string]string{"brokerName": "broker-b"}, names
+	rocketmq.RunT(t, opts)
+	const topic = "read-only"
+	admin := newAdmin(t, names)
+	do(t, admin.EnsureTopic(t.Context(), topic, queues))
+	groups := map[string]bool{"push": false, "lock": true}
+	for group := range groups {
+		do(t, admin.EnsureGroup(t.Context(), group))
+		do(t, admin.Prepare(t.Context(), mq.Subscription{Group: group, Topic: topic}))
+	}
+	if stored := sendSome(t, names, topic, 40); len(stored) != 2 {
+		t.Fatalf("the messages are on %v, want both brokers", stored)
+	}
+	do(t, first.SetPermission(t.Context(), "4"))
+	cluster := remoting.NewCluster(names, remoting.Options{Timeout: eventually.Limit})
+	defer cluster.Close()
+	if err := cluster.SendBack(t.Context(), remoting.Returned{Group: "push", Broker: rocketmq.BrokerName, Topic: topic}); !remoting.IsForbidden(err) {
+		t.Fatalf("got %v, want the send-back refused", err)
+	}
+	for group, queueLock := range groups {
+		t.Run(group, func(t *testing.T) { failOnce(t, names, mq.Subscription{Group: group, Topic: topic}, queueLock, 40) })
+	}
+}
+
+// sendSome sends different messages and returns their number by broker.
+func sendSome(t *testing.T, names []string, topic string, messages int) map[string]int {
 	t.Helper()
-	const messages = 40
+	p, stored := startProducer(t, names, topic), map[string]int{}
+	for i := range messages {
+		stored[send(t, p, primitive.NewMessage(topic, []byte{'a' + byte(i)})).MessageQueue.BrokerName]++
+	}
+	return stored
+}
+
+// failOnce lets each message of the topic fail once in the blue group, and waits until all have
+// been delivered again.
+func failOnce(t *testing.T, names []string, sub mq.Subscription, queueLock bool, messages int) {
+	t.Helper()
 	source, err := sdk.NewMemorySource()
 	do(t, err)
 	client, err := sdk.NewClient(sdk.Identity{Service: service, Color: sdk.Blue}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
@@ -78,11 +135,7 @@ func failOnce(t *testing.T, names []string, sub mq.Subscription, queueLock bool)
 	m, err := d.Join(t.Context(), mq.GroupOf(sub.Group, sdk.Blue), func(context.Context, string, mq.Stamp) (bool, error) { return true, nil })
 	do(t, err)
 	defer func() { _ = m.Leave(context.Background()) }()
-	p := startProducer(t, names, sub.Group)
-	for i := range messages {
-		send(t, p, primitive.NewMessage(sub.Topic, []byte{'a' + byte(i)}))
-	}
-	eventually.True(t, "all 40 messages come again", func() bool {
+	eventually.True(t, "all messages come again", func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		return len(again) == messages

@@ -192,7 +192,7 @@ func (c *contest) publish(h *mq.History) error {
 
 func (c *contest) driver(node int, group string, handled func(string)) (mq.Driver, error) {
 	d, err := c.parties[node].rmq.Driver(rmq.Config{
-		Group: c.sub.Group, NameServers: c.names, QueueLock: withQueueLock(),
+		Group: c.sub.Group, NameServers: c.names, QueueLock: withQueueLock(node),
 		Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 	})
 	if err != nil {

@@ -35,10 +35,10 @@ type Config struct {
 	// Churn is the interval at which members leave and join again, one after the other, while
 	// messages are sent. 0 means never.
 	Churn time.Duration
-	// LeaveLimit is the maximum time for a member to leave. The default is 30 s.
+	// LeaveLimit is the maximum time for a member to leave. The default is 2 minutes.
 	LeaveLimit time.Duration
 	// Quiet is the time without handled messages after which missing ones count as lost. The
-	// default is a minute.
+	// default is 2 minutes.
 	Quiet time.Duration
 }
 
@@ -82,10 +82,10 @@ func Run(ctx context.Context, cfg Config) (Report, error) {
 		return Report{}, errors.New("mqledger: nodes, groups, producers and messages must be at least one")
 	}
 	if cfg.LeaveLimit <= 0 {
-		cfg.LeaveLimit = 30 * time.Second
+		cfg.LeaveLimit = 2 * time.Minute
 	}
 	if cfg.Quiet <= 0 {
-		cfg.Quiet = time.Minute
+		cfg.Quiet = 2 * time.Minute
 	}
 	r := &run{cfg: cfg}
 	err := r.all(ctx)

@@ -38,7 +38,9 @@ var colors = []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green}
 
 func TestOnTheRealProxy(t *testing.T) {
 	s := rocketmq.Shared(t)
-	for name, test := range map[string]func(*testing.T, *rocketmq.Server){"memberships": testMemberships, "release": testRelease, "lane": testLane} {
+	for name, test := range map[string]func(*testing.T, *rocketmq.Server){
+		"memberships": testMemberships, "release": testRelease, "lane": testLane, "retry topic": testRetryTopic, "waiting retry": testWaitingRetry,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // a member without messages needs seconds to leave
 			test(t, s)

@@ -1,13 +1,9 @@
 package rocketmq
 
 import (
-	"bufio"
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"io"
-	"net"
 	"strconv"
 
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
@@ -16,6 +12,7 @@ import (
 // Request codes of RocketMQ's remoting protocol. The client library does not export them.
 const (
 	codeCreateTopic = 17
+	codeConfigure   = 25
 	codeRoute       = 105
 	codeCreateGroup = 200
 )
@@ -56,72 +53,18 @@ func (s *Server) CreateGroup(ctx context.Context, group string) error {
 	return s.CreateTopic(ctx, "%RETRY%"+group, 1)
 }
 
-// command is the header of a request or an answer.
-type command struct {
-	Code     int               `json:"code"`
-	Language string            `json:"language"`
-	Version  int               `json:"version"`
-	Opaque   int               `json:"opaque"`
-	Flag     int               `json:"flag"`
-	Remark   string            `json:"remark,omitempty"`
-	Fields   map[string]string `json:"extFields,omitempty"`
+// SetPermission sets the brokerPermission of the running broker: 6 allows reads and writes, 4 only
+// reads. The broker then registers with the name server.
+func (s *Server) SetPermission(ctx context.Context, permission string) error {
+	return s.call(ctx, s.broker.Addr(), codeConfigure, nil, []byte("brokerPermission="+permission))
 }
 
-// maxAnswer is much larger than any answer to these requests.
-const maxAnswer = 1 << 20
-
-// call sends one request. If the broker requires a login, it uses the account of the first user.
+// call sends one request on a new connection. If the broker requires a login, it uses the account
+// of the first user.
 func (s *Server) call(ctx context.Context, addr string, code int, fields map[string]string, body []byte) error {
-	admin := s.opts.Admin
-	if admin.AccessKey == "" {
-		return call(ctx, addr, code, fields, body)
-	}
-	client := remoting.NewClient(remoting.Options{Credentials: remoting.Credentials{AccessKey: admin.AccessKey, SecretKey: admin.SecretKey}})
+	admin := remoting.Credentials{AccessKey: s.opts.Admin.AccessKey, SecretKey: s.opts.Admin.SecretKey}
+	client := remoting.NewClient(remoting.Options{Credentials: admin, Timeout: probeLimit})
 	defer client.Close()
 	_, err := client.Call(ctx, addr, code, fields, body)
 	return err
-}
-
-// call sends one request on a new connection. It returns an error if the answer does not report
-// success.
-func call(ctx context.Context, addr string, code int, fields map[string]string, body []byte) error {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	head, err := json.Marshal(command{Code: code, Language: "GO", Opaque: 1, Fields: fields})
-	if err != nil {
-		return err
-	}
-	out := binary.BigEndian.AppendUint32(nil, uint32(4+len(head)+len(body)))
-	out = binary.BigEndian.AppendUint32(out, uint32(len(head)))
-	if _, err := conn.Write(append(append(out, head...), body...)); err != nil {
-		return err
-	}
-	answer, err := readHead(bufio.NewReader(conn))
-	if err != nil {
-		return fmt.Errorf("answer to request %d: %w", code, err)
-	}
-	if answer.Code != 0 {
-		return fmt.Errorf("request %d refused with code %d: %s", code, answer.Code, answer.Remark)
-	}
-	return nil
-}
-
-func readHead(r io.Reader) (c command, err error) {
-	var lengths [8]byte
-	if _, err := io.ReadFull(r, lengths[:]); err != nil {
-		return c, err
-	}
-	all, head := binary.BigEndian.Uint32(lengths[:4]), binary.BigEndian.Uint32(lengths[4:])
-	if all > maxAnswer || head > all {
-		return c, fmt.Errorf("a frame of %d bytes with a head of %d", all, head)
-	}
-	text := make([]byte, head)
-	if _, err := io.ReadFull(r, text); err != nil {
-		return c, err
-	}
-	return c, json.Unmarshal(text, &c)
 }

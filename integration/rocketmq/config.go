@@ -38,7 +38,7 @@ func (s *Server) writeBroker() error {
 		"bindAddress":                 host,
 		"listenPort":                  strconv.Itoa(s.broker.port),
 		"haListenPort":                strconv.Itoa(s.broker.port + 1),
-		"namesrvAddr":                 s.names.Addr(),
+		"namesrvAddr":                 strings.Join(append([]string{s.names.Addr()}, s.opts.OtherNameServers...), ";"),
 		"autoCreateTopicEnable":       strconv.FormatBool(!s.opts.NoAutoTopics),
 		"autoCreateSubscriptionGroup": strconv.FormatBool(!s.opts.NoAutoGroups),
 		// The minimum that the broker accepts. A restarted name server has no data until the next
@@ -145,7 +145,9 @@ func (p *Part) javaArgs() []string {
 	heap := []string{"-Xms32m", "-Xmx64m"}
 	if p == p.server.broker {
 		main = "org.apache.rocketmq.broker.BrokerStartup"
-		heap = []string{"-Xms64m", fmt.Sprintf("-Xmx%dm", p.server.opts.HeapMB), "-XX:MaxDirectMemorySize=256m"}
+		// Each thread that stores a message keeps 4 MB of direct memory. Without enough of it, the
+		// broker stops its timers and retries and only logs an error.
+		heap = []string{"-Xms64m", fmt.Sprintf("-Xmx%dm", p.server.opts.HeapMB), "-XX:MaxDirectMemorySize=1g"}
 	}
 	options := []string{"-c", p.configFile()}
 	if p.hasProxy() {

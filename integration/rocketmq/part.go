@@ -82,8 +82,7 @@ func (p *Part) Running() bool {
 
 // Start starts the part with its existing data if it is not running. If the other part is running,
 // it returns when messages are delivered. Otherwise it returns when the part reports that it has
-// started. A restarted name server has no data until the broker registers again, which happens
-// every 10 seconds.
+// started.
 func (p *Part) Start(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -179,7 +178,7 @@ func (p *Part) start(ctx context.Context) error {
 	defer cancel()
 	process, err := proc.Start(proc.Config{
 		Path: p.server.files.Java, Args: p.javaArgs(), Dir: p.home(), Output: p.server.opts.Output,
-		Env: []string{"ROCKETMQ_HOME=" + p.home(), "NAMESRV_ADDR=" + p.server.names.Addr()},
+		Env: append([]string{"ROCKETMQ_HOME=" + p.home(), "NAMESRV_ADDR=" + p.server.names.Addr()}, p.server.opts.Env...),
 	})
 	if err != nil {
 		return fmt.Errorf("rocketmq: %s: %w", p.name, err)
@@ -196,6 +195,9 @@ func (p *Part) start(ctx context.Context) error {
 	}
 	if !p.server.names.Running() || !p.server.broker.Running() {
 		return nil
+	}
+	if p == p.server.names {
+		_ = p.server.SetPermission(ctx, readAndWrite) // otherwise the broker registers up to 10 s later
 	}
 	if err := p.server.awaitMessage(ctx); err != nil {
 		return fmt.Errorf("rocketmq: the %s runs but messages do not come through: %w\n%s", p.name, err, p.server.Logs(40))

@@ -1,6 +1,7 @@
 package rocketmq
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,7 +30,7 @@ const (
 func (s *Server) awaitMessage(ctx context.Context) error {
 	// The broker registers this topic together with all others. A topic that is created in the
 	// meantime would not prove that the others are registered.
-	if err := s.awaitRoute(ctx, BrokerName); err != nil {
+	if err := s.awaitRoute(ctx, cmp.Or(s.opts.Properties["brokerName"], BrokerName)); err != nil {
 		return err
 	}
 	create := func() error {

@@ -66,6 +66,11 @@ type Options struct {
 	Admin primitive.Credentials
 	// Properties are added to the broker's configuration. They have priority over other settings.
 	Properties map[string]string
+	// OtherNameServers are further name servers with which the broker registers. Set brokerName in
+	// Properties to add it to the cluster of another server.
+	OtherNameServers []string
+	// Env contains further environment variables of both programs, as NAME=value.
+	Env []string
 	// Output, if set, receives the output of both programs.
 	Output io.Writer
 	// StartTimeout is the time limit of each start. The default is 10 minutes: ten seconds are

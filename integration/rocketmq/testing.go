@@ -3,6 +3,7 @@ package rocketmq
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -41,7 +42,8 @@ var shared struct {
 func Common() Options {
 	return Options{
 		NoAutoTopics: true, NoAutoGroups: true, Proxy: true,
-		DelayLevels: []time.Duration{time.Second, time.Second, time.Second, time.Second, CommonDelay},
+		DelayLevels: slices.Concat(slices.Repeat([]time.Duration{time.Second}, CommonDelayLevel-1),
+			slices.Repeat([]time.Duration{CommonDelay}, CommonHourLevel-CommonDelayLevel), []time.Duration{time.Hour, time.Hour}),
 		Properties: map[string]string{
 			"enablePropertyFilter":     "true",
 			"transactionCheckInterval": "1000",  // milliseconds
@@ -51,10 +53,12 @@ func Common() Options {
 }
 
 // CommonDelay is the delay at level CommonDelayLevel. All lower levels have a delay of one second.
-// The first retry of a message uses level 3.
+// The first retry of a message uses level 3. CommonHourLevel and the level above it have a delay of
+// one hour.
 const (
 	CommonDelayLevel = 5
-	CommonDelay      = 8 * time.Second
+	CommonDelay      = 4 * time.Second
+	CommonHourLevel  = 18
 )
 
 // Shared returns a server that several tests share. Under cmd/suites, all packages share it;

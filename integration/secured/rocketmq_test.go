@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	client "github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/consumer"
@@ -15,6 +16,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/producer"
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -43,7 +45,10 @@ func account(t *testing.T, s *rocketmq.Server, kind, user string, env ...string)
 // operator and for a service if ACL 2.0 is enabled.
 func TestBrokerWithACL(t *testing.T) {
 	t.Parallel()
-	s := rocketmq.RunT(t, rocketmq.Options{NoAutoTopics: true, NoAutoGroups: true, Admin: primitive.Credentials{AccessKey: "root", SecretKey: "root-password"}})
+	s := rocketmq.RunT(t, rocketmq.Options{
+		NoAutoTopics: true, NoAutoGroups: true, Admin: brokerRoot, DelayLevels: []time.Duration{time.Second},
+		Properties: map[string]string{"waitTimeMillsInSendQueue": "60000"},
+	})
 	sub := mq.Subscription{Group: "stock", Topic: "orders"}
 	operator := account(t, s, "operator", "ann")
 	service := account(t, s, "service", "shop", "TOPICS="+sub.Topic, "GROUPS_READ="+sub.Group)
@@ -70,12 +75,48 @@ func TestBrokerWithACL(t *testing.T) {
 			t.Errorf("step %d of the operator: %v", i, err)
 		}
 	}
-	consumes(ctx, t, names, service, sub)
+	for name, c := range map[string]rmq.Config{
+		"locks": {Credentials: service, QueueLock: true}, "no locks": {Credentials: service},
+		"without Get": {Credentials: accountWithoutGet(t, s, sub), QueueLock: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c.Group, c.NameServers = sub.Group, names
+			runner := consumes(ctx, t, c, sub.Topic)
+			eventually.NoError(t, "the state of the group is read, or the refusal is reported", func() error {
+				g, mayGet := runner.Status().Groups[0], c.Credentials == service
+				if mayGet && g.Members == 1 && g.Unreadable == nil || !mayGet && remoting.IsForbidden(g.Unreadable) {
+					return nil
+				}
+				return fmt.Errorf("%+v", g)
+			})
+		})
+	}
 }
 
-// consumes checks that a service receives its own messages, also after its handler has failed once,
-// and that it can read the backlog of its groups.
-func consumes(ctx context.Context, t *testing.T, names []string, user primitive.Credentials, sub mq.Subscription) {
+var brokerRoot = primitive.Credentials{AccessKey: "root", SecretKey: "root-password"}
+
+// accountWithoutGet creates a user with only the permissions that a plain consumer needs.
+func accountWithoutGet(t *testing.T, s *rocketmq.Server, sub mq.Subscription) primitive.Credentials {
+	t.Helper()
+	const createUser, createACL = 3001, 3006
+	c := remoting.NewClient(remoting.Options{Credentials: remoting.Credentials(brokerRoot), Timeout: eventually.Limit})
+	defer c.Close()
+	_, err := c.Call(t.Context(), s.Broker().Addr(), createUser, map[string]string{"username": "plain"},
+		[]byte(`{"username":"plain","password":"a-password","userType":"Normal"}`))
+	if err == nil {
+		const allow = `"actions":["Pub","Sub"],"decision":"Allow"`
+		_, err = c.Call(t.Context(), s.Broker().Addr(), createACL, map[string]string{"subject": "User:plain"}, fmt.Appendf(nil,
+			`{"subject":"User:plain","policies":[{"entries":[{"resource":"Topic:%s",%s},{"resource":"Group:%s*",%[2]s}]}]}`, sub.Topic, allow, sub.Group))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return primitive.Credentials{AccessKey: "plain", SecretKey: "a-password"}
+}
+
+// consumes checks that a service receives its own messages, also after its handler has failed once.
+// The consumer runs until the test ends.
+func consumes(ctx context.Context, t *testing.T, config rmq.Config, topic string) *mq.Runner {
 	t.Helper()
 	source, err := sdk.NewMemorySource()
 	if err != nil {
@@ -85,21 +126,22 @@ func consumes(ctx context.Context, t *testing.T, names []string, user primitive.
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() {
+	t.Cleanup(func() {
 		stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), eventually.Limit)
 		defer cancel()
 		if err := c.Shutdown(stop); err != nil {
 			t.Error(err)
 		}
-	}()
+	})
+	config.Options = []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)}
 	history := mq.Follow(c)
 	messages := rmq.New(tracing.New(c), rmq.WithHistory(history.History))
-	driver, err := messages.Driver(rmq.Config{Group: sub.Group, NameServers: names, Credentials: user, QueueLock: true})
+	driver, err := messages.Driver(config)
 	if err != nil {
 		t.Fatal(err)
 	}
 	came := make(chan string, 10)
-	err = driver.Subscribe(sub.Topic, consumer.MessageSelector{}, func(_ context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	err = driver.Subscribe(topic, consumer.MessageSelector{}, func(_ context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		for _, m := range all {
 			came <- fmt.Sprintf("%s %d", m.Body, m.ReconsumeTimes)
 			if m.ReconsumeTimes == 0 {
@@ -111,14 +153,15 @@ func consumes(ctx context.Context, t *testing.T, names []string, user primitive.
 	if err != nil {
 		t.Fatal(err)
 	}
-	runner, err := driver.Run(history)
+	runner, err := driver.Run(history, mq.WithWatchInterval(200*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := runner.Ready(ctx); err != nil {
 		t.Fatal(err)
 	}
-	p, err := client.NewProducer(producer.WithNameServer(names), producer.WithGroupName("shop"), producer.WithCredentials(user))
+	p, err := client.NewProducer(producer.WithNameServer(config.NameServers), producer.WithGroupName("shop"), producer.WithInstanceName(t.Name()),
+		producer.WithCredentials(config.Credentials), producer.WithSendMsgTimeout(eventually.Limit))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +169,7 @@ func consumes(ctx context.Context, t *testing.T, names []string, user primitive.
 		t.Fatal(err)
 	}
 	defer func() { _ = p.Shutdown() }()
-	if _, err := p.SendSync(ctx, primitive.NewMessage(sub.Topic, []byte("apples"))); err != nil {
+	if _, err := p.SendSync(ctx, primitive.NewMessage(topic, []byte("apples"))); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"apples 0", "apples 1"} {
@@ -134,15 +177,5 @@ func consumes(ctx context.Context, t *testing.T, names []string, user primitive.
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	eventually.True(t, "the broker says who is in the group, and what waits there", func() bool {
-		for _, g := range runner.Status().Groups {
-			if g.Unreadable != nil {
-				t.Fatalf("%s: %v", g.Name, g.Unreadable)
-			}
-			if g.Name == sub.Group && g.Members == 1 {
-				return true
-			}
-		}
-		return false
-	})
+	return runner
 }

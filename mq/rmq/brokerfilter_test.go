@@ -188,10 +188,16 @@ func testBrokerStopsFiltering(t *testing.T, k kind) {
 	s := rocketmq.RunT(t, rocketmq.WithPropertyFilter(), rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock__green"))
 	source, h := opened(t, channel("a", 50, "stock"))
 	box, p := &ledger{}, newSender(t, s)
-	var filters atomic.Bool
+	var filters, refuses atomic.Bool
+	var bySQL sync.Map // connections whose heartbeat has an expression; the client's pulls have none
 	s.Control(rocketmq.AnyRequest, func(r rocketmq.Request) rocketmq.Verdict {
-		filters.CompareAndSwap(false, r.Fields["expressionType"] == "SQL92")
-		return rocketmq.Verdict{}
+		if r.Code == rocketmq.Heartbeat && bytes.Contains(r.Body, []byte("SQL92")) {
+			bySQL.Store(r.Conn.Addr, true)
+		}
+		_, filtered := bySQL.Load(r.Conn.Addr)
+		filtered = r.Code == rocketmq.Pull && (filtered || r.Fields["expressionType"] == "SQL92")
+		filters.CompareAndSwap(false, filtered)
+		return rocketmq.Verdict{Refuse: refuses.Load() && (filtered || r.Code == remoting.ReqCheckClientConfig), Code: rocketmq.SystemError}
 	})
 	ready(t, 17, startProcessOf(t, k, s, source, sdk.Identity{Service: "stock", Color: sdk.Green}, box.handle, mq.WithWatchInterval(50*time.Millisecond)))
 	eventually.True(t, "the filter is on by default", filters.Load)
@@ -200,9 +206,7 @@ func testBrokerStopsFiltering(t *testing.T, k kind) {
 			t.Fatal(err)
 		}
 		eventually.True(t, "it is handled", func() bool { n, _ := box.count(); return n > i })
-		s.Control(rocketmq.AnyRequest, func(r rocketmq.Request) rocketmq.Verdict {
-			return rocketmq.Verdict{Refuse: r.Code == remoting.ReqCheckClientConfig || r.Fields["expressionType"] == "SQL92", Code: rocketmq.SystemError}
-		})
+		refuses.Store(true)
 	}
 }
 

@@ -124,7 +124,7 @@ var senders atomic.Int64
 func newSender(t *testing.T, s *rocketmq.Server) sender {
 	t.Helper()
 	p, err := rocketmqclient.NewProducer(producer.WithNsResolver(primitive.NewPassthroughResolver([]string{s.NameServerAddr()})),
-		producer.WithGroupName("senders"), producer.WithInstanceName(fmt.Sprint("sender", senders.Add(1))))
+		producer.WithSendMsgTimeout(eventually.Limit), producer.WithGroupName("senders"), producer.WithInstanceName(fmt.Sprint("sender", senders.Add(1))))
 	if err != nil {
 		t.Fatal(err)
 	}

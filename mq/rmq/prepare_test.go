@@ -2,6 +2,7 @@ package rmq_test
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"testing"
 
@@ -63,5 +64,18 @@ func TestSkipWithMembers(t *testing.T) {
 	}
 	if blue, green := sumOf(s.Offsets("stock__blue"), "orders"), sumOf(s.Offsets("stock__green"), "orders"); blue != 0 || green != 20 {
 		t.Errorf("%d messages were skipped for blue, %d for green, want 0 and 20", blue, green)
+	}
+}
+
+func TestPrepareCopiesAttributes(t *testing.T) {
+	t.Parallel()
+	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1))
+	call(t, s, remoting.ReqUpdateGroup, nil, map[string]any{"groupName": "stock", "attributes": map[string]string{"+a": "1"}})
+	if err := newAdmin(t, s).Prepare(t.Context(), stockOrders); err != nil {
+		t.Fatal(err)
+	}
+	const want = `"attributes":{"a":"1"}`
+	if got := call(t, s, remoting.ReqGetGroupConfig, map[string]string{"group": "stock__blue"}, nil); !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 )
 
-// call sends a request to the server's broker.
-func call(t *testing.T, s *rocketmq.Server, code int, fields map[string]string, body any) {
+// call sends a request to the server's broker and returns the body of the answer.
+func call(t *testing.T, s *rocketmq.Server, code int, fields map[string]string, body any) string {
 	t.Helper()
 	text, err := json.Marshal(body)
 	if err != nil {
@@ -28,9 +28,11 @@ func call(t *testing.T, s *rocketmq.Server, code int, fields map[string]string, 
 	}
 	c := remoting.NewClient(remoting.Options{})
 	defer c.Close()
-	if _, err := c.Call(t.Context(), s.BrokerAddr(), code, fields, text); err != nil {
+	answer, err := c.Call(t.Context(), s.BrokerAddr(), code, fields, text)
+	if err != nil {
 		t.Fatal(err)
 	}
+	return string(answer.Body)
 }
 
 // withRetryQueues creates a group with several retry queues.

@@ -2,6 +2,8 @@ package rmqwire
 
 import (
 	"encoding/json"
+	"maps"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
@@ -45,8 +47,35 @@ func (b *Broker) updateGroup(_ peer, c *Command) *Command {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.group(settings.Name).settings = settings
+	g := b.group(settings.Name)
+	if bad := settings.applyAttributes(g.settings); bad != nil {
+		return bad
+	}
+	g.settings = settings
 	return answer(remoting.CodeSuccess)
+}
+
+// applyAttributes replaces the changes in s, "+name" and "-name", with the resulting attributes.
+// old is nil for a new group. Unlike a real broker, it accepts all names.
+func (s *groupSettings) applyAttributes(old *groupSettings) *Command {
+	result := map[string]string{}
+	if old != nil {
+		maps.Copy(result, old.Attributes)
+	}
+	for key, value := range s.Attributes {
+		switch {
+		case strings.HasPrefix(key, "+"):
+			result[key[1:]] = value
+		case old == nil:
+			return failure(remoting.CodeSystemError, "only add attribute is supported while creating topic. key: %s", key)
+		case strings.HasPrefix(key, "-"):
+			delete(result, key[1:])
+		default:
+			return failure(remoting.CodeSystemError, "wrong format key: %s", key)
+		}
+	}
+	s.Attributes = result
+	return nil
 }
 
 // deleteGroup deletes the settings of a group, and its offsets if requested. The members remain,

@@ -71,6 +71,8 @@ func (s *suite) tests() map[string]func(*testing.T) {
 		"progress":              s.progress,
 		"move offsets":          s.moveOffsets,
 		"delay offsets":         s.delayOffsets,
+		"high delay level":      s.highDelayLevel,
+		"group attributes":      s.groupAttributes,
 		"keys":                  s.keys,
 		"permissions":           s.permissions,
 		"route":                 s.route,
