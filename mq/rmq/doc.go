@@ -51,7 +51,7 @@
 // panics, the message is retried. A member that leaves has confirmed all messages that it handled,
 // so they are not repeated. When a member joins, it repeats a few messages that other members are
 // handling, as in every rebalance of the client. With [Config.QueueLock] it does not; members are
-// then not consumers of the client.
+// then not consumers of the client. [NewPushConsumer] sets it by default.
 //
 // Orderly consumers, broadcasting consumers and consumers of batches are refused, see [Config].
 //
@@ -60,6 +60,9 @@
 // Each ended membership leaves about 15 goroutines of the client behind. Most of them end within
 // minutes, 5 of them after up to a month. It also leaves a connection to the name server open for
 // two minutes. This does not apply to memberships with [Config.QueueLock].
+//
+// The client logs warnings for idle connections, new topics, full buffers and queues that move.
+// Importing this package lowers them to the level debug, until rlog.SetLogger is called.
 //
 // In rocketmq-client-go v2.1.2, an asynchronous send may get no answer because the broker is slow,
 // ctx is cancelled or the producer is shut down. The client then calls the callback with the error
