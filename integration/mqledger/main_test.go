@@ -16,7 +16,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
-	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -59,8 +58,8 @@ func TestReleases(t *testing.T) {
 	t.Parallel()
 	opts := rocketmq.Common()
 	opts.Proxy, opts.Env = false, []string{"ROCKETMQ_SERIALIZE_TYPE=ROCKETMQ"}
-	// With the filter, offsets advance later and each return to one group takes seconds longer.
-	opts.Properties["enablePropertyFilter"] = strconv.FormatBool(soak.On() || os.Getenv(queueLockEnv) != "")
+	// The filter of a member without locks applies to its whole group, also to the old binary.
+	opts.Properties["enablePropertyFilter"] = strconv.FormatBool(withQueueLock(0))
 	s := rocketmq.RunT(t, opts)
 	raw := remoting.NewClient(remoting.Options{Timeout: eventually.Limit})
 	defer raw.Close()

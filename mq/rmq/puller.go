@@ -184,5 +184,5 @@ func localIP() string {
 			return n.IP.String()
 		}
 	}
-	return "127.0.0.1"
+	return "" // as in the client, so that both kinds of members sort alike
 }
