@@ -348,3 +348,25 @@ func TestLockLost(t *testing.T) {
 		t.Errorf("%d commits by who lost the lock; now it is of %v", commits, s.Locks(group))
 	}
 }
+
+// The only witness of a crash leaves during the grace period. It unlocks the queues of the killed
+// member, because later members do not know its ID.
+func TestLeaveAfterKill(t *testing.T) {
+	t.Parallel()
+	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 2))
+	var seen atomic.Int64
+	c := patient(config(t, s, nil))
+	c.Allocate = func(_ []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
+		seen.Store(int64(len(members)))
+		return nil
+	}
+	witness, victim := start(t, c), start(t, config(t, s, nil))
+	last := rocketmq.Queue{Topic: topic, ID: 1}
+	eventually.True(t, "the victim has a lock", func() bool { return seen.Load() == 2 && s.Locks(group)[last] != "" })
+	victim.Kill()
+	eventually.True(t, "the witness misses it", func() bool { return seen.Load() == 1 })
+	leave(t, witness)
+	if got := s.Locks(group)[last]; got != "" {
+		t.Errorf("the queue is still locked by %s", got)
+	}
+}

@@ -40,7 +40,11 @@ func (l *Loop) steer() {
 		case <-next.C:
 			l.reroute.Store(true)
 		case <-l.ctx.Done():
-			return // the same context stops the lines
+			// Later members do not know the missing ones, and would wait until their locks expire.
+			ctx, cancel := context.WithTimeout(l.hard, remoting.DefaultTimeout)
+			s.bury(ctx, 0)
+			cancel()
+			return // l.ctx also stops the lines
 		}
 		next.Reset(s.round())
 	}
@@ -70,7 +74,7 @@ func (s *steering) round() time.Duration {
 	for _, topic := range slices.Sorted(maps.Keys(s.routes)) {
 		s.allot(s.routes[topic], members)
 	}
-	return min(again, s.bury())
+	return min(again, s.bury(s.ctx, s.config.Times.Grace))
 }
 
 // reread reads the routes again and reports whether it got all of them. It keeps the previous route
@@ -136,18 +140,15 @@ func (s *steering) note(broker string, now map[string]bool) {
 
 // bury unlocks the queues of members that have been missing for the grace period, on their behalf:
 // a killed process did not unlock them. It returns the time until the next check.
-func (s *steering) bury() time.Duration {
+func (s *steering) bury(ctx context.Context, grace time.Duration) time.Duration {
 	next := s.config.Times.Route
 	for broker, gone := range s.gone {
 		for id, since := range gone {
-			if wait := max(s.takesIn(broker), s.config.Times.Grace-time.Since(since)); wait > 0 {
+			if wait := max(s.takesIn(broker), grace-time.Since(since)); wait > 0 {
 				next = min(next, wait)
 				continue
 			}
-			ctx, cancel := context.WithTimeout(s.ctx, remoting.DefaultTimeout)
-			err := s.cluster.Unlock(ctx, s.broker(broker), s.config.Group, id, s.queuesAt(broker))
-			cancel()
-			if err != nil {
+			if err := s.cluster.Unlock(ctx, s.broker(broker), s.config.Group, id, s.queuesAt(broker)); err != nil {
 				next = min(next, soon)
 				continue
 			}

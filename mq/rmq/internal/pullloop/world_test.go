@@ -31,7 +31,7 @@ func config(t *testing.T, s *rocketmq.Server, handle func(*primitive.MessageExt)
 	t.Helper()
 	names := remoting.NewCluster([]string{s.NameServerAddr()}, remoting.Options{})
 	t.Cleanup(names.Close)
-	id := fmt.Sprintf("host@%03d", loops.Add(1))
+	id := fmt.Sprintf("host@%06d", loops.Add(1))
 	return pullloop.Config{
 		Group: group, ClientID: id,
 		Subscriptions: []pullloop.Subscription{pullloop.Subscribe(topic, "", ""), pullloop.Subscribe(remoting.RetryPrefix+group, "", "")},
