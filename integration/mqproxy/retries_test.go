@@ -94,7 +94,7 @@ func failOne(t *testing.T, s *rocketmq.Server, sub mq.Subscription, delay int) (
 	do(t, err)
 	_, both := s.Proxy()
 	d, err := rmq5.New(tracing.New(newClient(t, sdk.Identity{Service: service}, source))).Driver(rmq5.Config{
-		Group: sub.Group, Endpoint: both, NameServers: []string{s.NameServer().Addr()},
+		Group: sub.Group, Endpoint: both, NameServers: s.NameServer().Addr(),
 	})
 	do(t, err)
 	t.Cleanup(func() { _ = d.Close() })

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
@@ -17,10 +16,8 @@ import (
 // called concurrently. Managed RocketMQ services may refuse these requests from clients; create
 // topics and groups in their console instead.
 type Admin struct {
-	cluster *remoting.Cluster
-
-	mu          sync.Mutex
-	checkpoints map[remoting.Broker]*remoting.Checkpoints
+	cluster     *remoting.Cluster
+	checkpoints *checkpoints
 }
 
 // NewAdmin returns an Admin for the cluster of the name servers, given as in [Config.NameServers].
@@ -30,7 +27,7 @@ func NewAdmin(nameServers []string, credentials primitive.Credentials) (*Admin, 
 	if err != nil {
 		return nil, fmt.Errorf("RocketMQ needs a name server: %w", err)
 	}
-	return &Admin{cluster: newCluster(nameServers, credentials), checkpoints: map[remoting.Broker]*remoting.Checkpoints{}}, nil
+	return &Admin{cluster: newCluster(nameServers, credentials), checkpoints: &checkpoints{of: map[remoting.Broker]*remoting.Checkpoints{}}}, nil
 }
 
 func newCluster(nameServers []string, c primitive.Credentials) *remoting.Cluster {

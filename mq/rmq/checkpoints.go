@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
@@ -25,12 +26,18 @@ const (
 // proxyRetryTopic matches the retry topics of coloured groups and lanes with gRPC members.
 var proxyRetryTopic = regexp.MustCompile(`^%RETRY%.*__(blue|green|lane_[^_+]+)[_+]`)
 
+// checkpoints contains the checkpoints that an Admin has read from each broker.
+type checkpoints struct {
+	mu sync.Mutex
+	of map[remoting.Broker]*remoting.Checkpoints
+}
+
 // unconfirmed returns, by group, the number of messages of a broker that gRPC consumers are
 // handling, or that wait for a retry. Offsets do not show these messages.
 func (a *Admin) unconfirmed(ctx context.Context, b remoting.Broker) (map[string]int64, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	age, points := lastRetryAge, a.checkpoints[b]
+	a.checkpoints.mu.Lock()
+	defer a.checkpoints.mu.Unlock()
+	age, points := lastRetryAge, a.checkpoints.of[b]
 	if points == nil {
 		points = &remoting.Checkpoints{}
 		// Checkpoints of all groups share one queue, so read as few as possible. The first retry of
@@ -53,6 +60,6 @@ func (a *Admin) unconfirmed(ctx context.Context, b remoting.Broker) (map[string]
 	if err != nil {
 		return nil, fmt.Errorf("retries of gRPC consumers: %w", err)
 	}
-	a.checkpoints[b] = points
+	a.checkpoints.of[b] = points
 	return points.Waiting(now), nil
 }

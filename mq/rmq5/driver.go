@@ -42,8 +42,9 @@ type Config struct {
 	// port (8080 by default), which accepts both protocols.
 	Remoting string
 	// NameServers, if set, lets the driver read the backlog from the brokers themselves. Proxies
-	// that run in the process of a broker (local mode) do not answer these requests.
-	NameServers []string
+	// that run in the process of a broker (local mode) do not answer these requests. Separate
+	// several addresses with ";".
+	NameServers string
 	// Credentials are used for clusters with access control.
 	Credentials credentials.SessionCredentials
 	// TLS is the configuration for proxies that require TLS; nil: no TLS. It does not apply to
@@ -119,8 +120,8 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 		proxies:  &proxies{config: c, conns: map[string]*grpc.ClientConn{}},
 		remoting: remoting.NewProxied(proxied, remoting.Options{Credentials: signed}),
 	}
-	if d.offsets = d.remoting; len(c.NameServers) > 0 {
-		names, err := remoting.ParseNameServers(c.NameServers...)
+	if d.offsets = d.remoting; c.NameServers != "" {
+		names, err := remoting.ParseNameServers(c.NameServers)
 		if err != nil {
 			return nil, fmt.Errorf("RocketMQ consumer %s: name servers: %w", c.Group, err)
 		}
