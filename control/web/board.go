@@ -49,11 +49,9 @@ func (v *views) board(k key, c *channel) fragment {
 	data := boardView{Channel: c.doc.Name, Service: k.service}
 	var all []store.Process
 	if c.board != nil {
-		data.Others = c.board.Others
-		for _, p := range c.board.Processes {
-			if k.service == "" || p.Service == k.service {
-				all = append(all, p)
-			}
+		data.Others, all = c.board.Others, c.board.Processes
+		if k.service != "" {
+			all = slices.DeleteFunc(slices.Clone(all), func(p store.Process) bool { return p.Service != k.service })
 		}
 	}
 	data.None, data.Single = len(all) == 0, len(all) <= maxSingle || k.service != ""

@@ -47,7 +47,10 @@ func (p *Panel) livePage(w http.ResponseWriter, r *http.Request) {
 	k.channel, k.service = r.FormValue("channel"), r.FormValue("service")
 	switch k.page {
 	case pageRelease:
-		if p.poller.latest().channel(k.channel) == nil {
+		// After a restart, pages may reconnect before the first poll has ended.
+		isNew := since(time.Now())
+		s := p.poller.get(r.Context(), func(s *snapshot) bool { return s.channel(k.channel) != nil || isNew(s) })
+		if s.channel(k.channel) == nil {
 			http.Error(w, "no such channel", http.StatusNotFound)
 			return
 		}

@@ -110,3 +110,19 @@ func TestNoMovesFromOutdatedRules(t *testing.T) {
 		}
 	}
 }
+
+// A page reconnects to a restarted panel that has not read the channel yet.
+func TestStreamBeforeFirstPoll(t *testing.T) {
+	e := newTestPanel(t, WithPoll(time.Hour))
+	e.awaitPoll()
+	if _, err := e.store.Create(t.Context(), "unread", []string{"cart"}); err != nil {
+		t.Fatal(err)
+	}
+	res, err := e.browser().client.Get(e.server.URL + "/live?page=release&has=x&channel=unread")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _ = res.Body.Close(); res.StatusCode != http.StatusOK {
+		t.Errorf("got %s", res.Status)
+	}
+}

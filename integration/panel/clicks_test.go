@@ -56,6 +56,7 @@ func TestFirstRelease(t *testing.T) {
 	p.click("pattern-stepped")
 	p.click("write")
 	p.wait("the plan of the pattern", at("text")+`?.value.includes("[1, 10, 50]")`)
+	p.eval(`((e) => { e.value = e.value.replace("[1, 10, 50]", "[10]") })(`+at("text")+")", nil) // each step takes seconds on a real Nacos
 	p.fill("text", withoutGates)
 	p.click("look")
 	p.wait("the steps of the edited plan", at("text")+`?.defaultValue.includes("gates:") && `+at("forecast"))
