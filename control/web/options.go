@@ -47,7 +47,7 @@ type optionFunc func(*config)
 func (f optionFunc) apply(c *config) { f(c) }
 
 // WithPoll sets the time between two reads of documents and reports while a page is open; the
-// default is [DefaultPoll]. The panel spends at most a tenth of its time on reading.
+// default is [DefaultPoll]. In a large system, the panel reads for at most a tenth of its time.
 func WithPoll(d time.Duration) Option { return optionFunc(func(c *config) { c.poll = d }) }
 
 // WithTokens admits only users that have one of the tokens.

@@ -52,11 +52,25 @@ func (s *snapshot) channel(name string) *channel {
 	return s.channels[i]
 }
 
+// size returns the number of channels and processes that the round has evaluated.
+func (s *snapshot) size() int {
+	n := len(s.channels)
+	for _, c := range s.channels {
+		if c.board != nil {
+			n += len(c.board.Processes) + c.board.Others
+		}
+	}
+	return n
+}
+
 const (
 	// idleInterval is the time between two rounds while no page is open.
 	idleInterval = 15 * time.Second
 	// pauseFactor is the shortest pause after a round, as a multiple of the round's duration.
 	pauseFactor = 9
+	// pausePerItem limits that pause, per channel and process. In a small system, a slow round has
+	// only waited, usually for the read limit of nacos-sdk-go, and a long pause would freeze the page.
+	pausePerItem = 50 * time.Millisecond
 	// interest is how long a page counts as open after its last request.
 	interest = 20 * time.Second
 	// askEvery is the shortest time between two calls of a function from the options.
@@ -120,7 +134,7 @@ func (p *poller) run(ctx context.Context, handle func(*snapshot)) {
 		p.updated = make(chan struct{})
 		p.mu.Unlock()
 		handle(s)
-		pause := max(p.pace(), pauseFactor*time.Since(s.began))
+		pause := max(p.pace(), min(pauseFactor*time.Since(s.began), time.Duration(s.size())*pausePerItem))
 		t := time.NewTimer(pause)
 		select {
 		case <-ctx.Done():

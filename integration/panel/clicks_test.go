@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -39,14 +40,9 @@ func (e *testPanel) finished() {
 	}
 }
 
-// TestFirstRelease begins with an empty group of a real Nacos. Clicks create a channel, write a plan and
-// perform the release. The new code is bad at first: the release is aborted and continues with a
-// fix. The panel runs the release.
-func TestFirstRelease(t *testing.T) {
-	e := newNacosPanel(t, web.WithRuns(run.WithPoll(200*time.Millisecond)))
-	p := e.open("/")
-	p.click("create")
-	p.wait("a service that only the registry knows", at("service-ledger"))
+// beginFirstRelease fills in the form of a new channel, edits the plan of a pattern and begins it.
+func (p *page) beginFirstRelease() {
+	p.t.Helper()
 	p.fill("name", "checkout")
 	for _, s := range services {
 		p.click("service-" + s)
@@ -61,6 +57,29 @@ func TestFirstRelease(t *testing.T) {
 	p.click("look")
 	p.wait("the steps of the edited plan", at("text")+`?.defaultValue.includes("gates:") && `+at("forecast"))
 	p.click("begin")
+}
+
+// TestFirstDrainOnNacos goes from an empty group of a real Nacos to the first drained colour.
+func TestFirstDrainOnNacos(t *testing.T) {
+	p := newNacosPanel(t, web.WithRuns()).open("/create")
+	p.wait("a service that only the registry knows", at("service-ledger"))
+	p.beginFirstRelease()
+	p.wait("blue is drained and waits for its code", at("blocker-deploy")+` && document.querySelector(".blue .certificate.drained")`)
+}
+
+// TestFirstRelease begins with a panel without channels. Clicks create a channel, write a plan and
+// perform the release. The new code is bad at first: the release is aborted and continues with a
+// fix. The panel runs the release. The long form uses a real Nacos and takes two minutes.
+func TestFirstRelease(t *testing.T) {
+	var e *testPanel
+	if soak.On() {
+		e = newNacosPanel(t, web.WithRuns())
+	} else {
+		e = newMemoryPanel(t, web.WithRuns(run.WithPoll(20*time.Millisecond)))
+	}
+	p := e.open("/")
+	p.click("create")
+	p.beginFirstRelease()
 	aborted, seen := false, int64(0)
 	for !p.stop(seen) {
 		rec := e.record()

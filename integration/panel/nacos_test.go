@@ -11,6 +11,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web"
 	realnacos "github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/panel/webregistry"
@@ -41,14 +42,16 @@ func newNacosPanel(t *testing.T, opts ...web.Option) *testPanel {
 		}
 	})
 	records := &webregistry.Records{Nacos: cfg, Group: cfg.Group + "_REGISTRY"}
-	e := newEmptyPanel(t, backend, func() (sdk.Source, sdk.Reporter, error) {
+	// nacos-sdk-go reads a document at most five times a second in one process. Faster polls would
+	// delay the release.
+	e := newEmptyPanel(t, store.New(backend, store.WithPoll(500*time.Millisecond)), func() (sdk.Source, sdk.Reporter, error) {
 		n, err := nacos.Open(cfg)
 		if err != nil {
 			return nil, nil, err
 		}
 		closers = append(closers, n.Close)
 		return n, n.Reporter(), nil
-	}, append(opts, web.WithServices(records.Services), web.WithPoll(200*time.Millisecond))...)
+	}, append(opts, web.WithServices(records.Services), web.WithPoll(web.DefaultPoll))...)
 	registerLedger(t, records)
 	eventually.True(t, "all processes report", func() bool {
 		reports, err := e.store.Agents(t.Context())

@@ -57,21 +57,27 @@ type connector func() (sdk.Source, sdk.Reporter, error)
 // newTestPanel returns a panel with a backend in memory and the channel checkout.
 func newTestPanel(t *testing.T, opts ...web.Option) *testPanel {
 	t.Helper()
-	t.Parallel()
-	memory := store.NewMemory()
-	e := newEmptyPanel(t, memory, func() (sdk.Source, sdk.Reporter, error) { return memory, memory.Reporter(), nil }, opts...)
+	e := newMemoryPanel(t, opts...)
 	if _, err := e.store.Create(t.Context(), "checkout", services); err != nil {
 		t.Fatal(err)
 	}
 	return e
 }
 
+// newMemoryPanel returns a panel with an empty backend in memory.
+func newMemoryPanel(t *testing.T, opts ...web.Option) *testPanel {
+	t.Helper()
+	t.Parallel()
+	memory := store.NewMemory()
+	return newEmptyPanel(t, store.New(memory, store.WithPoll(10*time.Millisecond)), func() (sdk.Source, sdk.Reporter, error) { return memory, memory.Reporter(), nil }, opts...)
+}
+
 // newEmptyPanel returns a panel without channels. The services are running.
-func newEmptyPanel(t *testing.T, backend store.Backend, connect connector, opts ...web.Option) *testPanel {
+func newEmptyPanel(t *testing.T, s *store.Store, connect connector, opts ...web.Option) *testPanel {
 	t.Helper()
 	e := &testPanel{t: t, connect: connect, clients: map[string]*sdk.Client{}}
 	e.options = append([]web.Option{web.WithPoll(50 * time.Millisecond), web.WithLogger(slog.New(slog.DiscardHandler))}, opts...)
-	e.store = store.New(backend, store.WithAuthor("ann"), store.WithPoll(50*time.Millisecond), store.WithSettle(0), store.WithQuiet(0))
+	e.store = s.With(store.WithAuthor("ann"), store.WithSettle(0), store.WithQuiet(0))
 	t.Cleanup(func() {
 		for _, c := range e.clients {
 			if err := c.Shutdown(context.Background()); err != nil {
