@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -39,6 +40,7 @@ const (
 // counting is a naming client that records the times of its writes.
 type counting struct {
 	naming_client.INamingClient
+	repeats atomic.Int64 // writes that change nothing
 
 	mu     sync.Mutex
 	writes []time.Time
@@ -48,6 +50,9 @@ type counting struct {
 
 func (c *counting) RegisterInstance(p vo.RegisterInstanceParam) (bool, error) {
 	c.mu.Lock()
+	if reflect.DeepEqual(p, c.last) {
+		c.repeats.Add(1)
+	}
 	c.writes, c.last, c.checks = append(c.writes, time.Now()), p, 0
 	c.mu.Unlock()
 	return c.INamingClient.RegisterInstance(p)
@@ -296,6 +301,9 @@ func (f *fleet) awaitChecked() {
 			defer c.mu.Unlock()
 			return c.checks >= 3
 		})
+		if n := c.repeats.Swap(0); n > 0 {
+			f.t.Errorf("a process has repeated %d writes, want none", n)
+		}
 	}
 	eventually.True(f.t, "the server logs the writes", func() bool { return f.logged("naming-server.log", writeLine) >= len(f.writes()) })
 }
