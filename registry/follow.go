@@ -117,7 +117,7 @@ func (n *Naming) outdated() (list []*record) {
 		return nil
 	}
 	for _, r := range n.records {
-		if r.owed || want.Governed && (!r.confirmed || r.sent != want) {
+		if r.isOutdated(want) {
 			list = append(list, r)
 		}
 	}
@@ -174,10 +174,10 @@ func (n *Naming) writeOne(r *record, look *looker, alone bool) error {
 	n.write.Lock()
 	defer n.write.Unlock()
 	n.mu.Lock()
-	current := n.records[keyOf(r.group, r.service)] == r && n.wanted() == want
+	current := n.records[keyOf(r.group, r.service)] == r && n.wanted() == want && r.isOutdated(want)
 	n.mu.Unlock()
 	if !current {
-		n.poke() // the record was deregistered or registered again, or the rules have changed again
+		n.poke() // the record was deregistered or written in the meantime, or the rules have changed again
 		return nil
 	}
 	want.Enabled = want.Enabled || held // a write without a response may have disabled it

@@ -129,3 +129,8 @@ func units(s string) (n int) {
 	}
 	return n
 }
+
+// isOutdated reports whether the record needs a write. This is also true during its first write.
+func (r *record) isOutdated(want State) bool {
+	return r.owed || want.Governed && (!r.confirmed || r.sent != want)
+}
