@@ -61,7 +61,7 @@ func startWithDefaults(t *testing.T, service, metadata, nacos string) (output fu
 	}
 	cmd := exec.CommandContext(t.Context(), exe, "-test.run=^TestHealthyProcessesLogNoWarning$")
 	cmd.Dir = t.TempDir()
-	cmd.Env = append(os.Environ(), sdk.EnvColor+"=blue", "XDG_CACHE_HOME="+cmd.Dir,
+	cmd.Env = append(os.Environ(), sdk.EnvColor+"=blue", "XDG_CACHE_HOME="+cmd.Dir, "BLUE_GREEN_NACOS_TIMEOUT=2m",
 		fmt.Sprintf("%s=%s %s %s %d", envQuiet, service, metadata, nacos, freeport.New(t)))
 	log, err := os.Create(filepath.Join(cmd.Dir, "output"))
 	if err != nil {
@@ -143,7 +143,7 @@ func greet(instance *dubbo.Instance) (reply string, err error) {
 	if err != nil {
 		return "", err
 	}
-	conn, err := cli.Dial("x.greeter", client.WithIDL(constant.NONIDL), client.WithSerialization(constant.Hessian2Serialization))
+	conn, err := cli.NewService(&Greeter{}, client.WithInterface("x.greeter"), client.WithSerialization(constant.Hessian2Serialization))
 	if err != nil {
 		return "", err
 	}

@@ -59,6 +59,7 @@ var harmless = regexp.MustCompile(strings.Join([]string{
 	`ConfigQueryRequest is limited`,       // the read is repeated
 	`api</v1/cs/configs>.*error:<\[410\]`, // the search is repeated with the API of Nacos 3
 	`make dir failed.*file exists`,        // two goroutines create the same directory
+	`err:listen udp|start udp server`,     // a random port is taken; only Nacos 1 pushes by UDP
 }, "|"))
 
 func (w *warnings) log(level slog.Level, text string) {
