@@ -19,6 +19,9 @@ func TestMain(m *testing.M) {
 	if os.Getenv(beCommand) != "" {
 		os.Exit(Run(context.Background(), Streams{Out: os.Stdout, Err: os.Stderr}, os.Args[1:]))
 	}
+	if os.Getenv(helperEnv) != "" {
+		os.Exit(m.Run()) // no test reads the result of a leak check here, and it would wait for its limit
+	}
 	_ = flag.Set("test.parallel", "8") // parallel tests wait most of the time
 	leakcheck.Main(m)
 }
