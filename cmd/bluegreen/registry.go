@@ -73,7 +73,7 @@ says what does not work without the SDK.`,
 	flags.IntVar(&f.fullWeight, "full-weight", registry.FullWeight, "weight of the larger share, 1 to 10000")
 	flags.BoolVar(&f.neutral, "allow-neutral", false, "accept instances without a colour; they are never drained")
 	flags.BoolVar(&f.release, "release", false, "restore the instances' own values, and end")
-	flags.DurationVar(&f.wait, "wait", 0, "with --release: time that Nacos needs to remove an edit")
+	flags.DurationVar(&f.wait, "wait", forgetTime, "with --release: time that Nacos needs to remove an edit")
 	flags.BoolVar(&f.force, "force", false, "with --release: even if the service is in an active channel")
 	return cmd
 }

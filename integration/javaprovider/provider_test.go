@@ -219,7 +219,7 @@ func (s *stage) release(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()
-	g := s.command(t, "registry", "guard", stock, "--release", "--record", byIface, "--record", stock)
+	g := s.command(t, "registry", "guard", stock, "--release", "--wait", "0s", "--record", byIface, "--record", stock)
 	select {
 	case <-g.Done():
 	case <-ctx.Done():
