@@ -52,7 +52,7 @@ func (a *Admin) Run(ctx context.Context, job string, note Note) error {
 	}
 	return a.edit(ctx, job, func(x *Agreement) {
 		x.InLane = &note
-		if !x.founded() {
+		if !x.coversBaseline() {
 			x.Definition = definitionIn(note.Lane, members)
 		}
 	})

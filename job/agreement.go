@@ -96,9 +96,9 @@ func ItemDataID(service, job string, item int) string {
 	return fmt.Sprintf("%s.%d", DataID(service, job), item)
 }
 
-// founded reports whether the agreement covers the baseline. The first process outside of lanes
+// coversBaseline reports whether the agreement covers the baseline. The first process outside of lanes
 // starts a new agreement if the existing one was created only for a run in a lane.
-func (a *Agreement) founded() bool { return a != nil && len(a.Owners) > 0 }
+func (a *Agreement) coversBaseline() bool { return a != nil && len(a.Owners) > 0 }
 
 // fits reports whether a process with the given definition may run the job. In a lane only the
 // number of shards must match, because a shard of another division is different work.
@@ -119,14 +119,14 @@ func (a *Agreement) nodes(members []Member, open func(Member) bool, lane string)
 	return nodes
 }
 
-// settle returns the agreement that matches the current members, or a itself if nothing changes.
+// rebalance returns the agreement that matches the current members, or a itself if nothing changes.
 // Members count as drained if open returns false for them. If there is no agreement yet, a is nil
 // and settle uses own, the definition of this process.
 //
 // replace reports that no open member has the definition of the agreement, so that another
-// definition must replace it. settle does not replace it: see [Job.nextAgreement].
-func (a *Agreement) settle(members []Member, open func(Member) bool, self sdk.Identity, job string, own Definition, now time.Time) (next *Agreement, replace bool) {
-	if a == nil || !a.founded() && self.Lane == "" {
+// definition must replace it. rebalance does not replace it: see [Job.nextAgreement].
+func (a *Agreement) rebalance(members []Member, open func(Member) bool, self sdk.Identity, job string, own Definition, now time.Time) (next *Agreement, replace bool) {
+	if a == nil || !a.coversBaseline() && self.Lane == "" {
 		begun := Agreement{APIVersion: sdk.APIVersion, Service: self.Service, Job: job}
 		if a != nil {
 			begun = *a

@@ -47,10 +47,10 @@ func Assign(job string, items int, nodes []Node, prev []string) []string {
 	return owners
 }
 
-// circle contains the nodes that may run shards, sorted by hash. A shard without an owner goes to
+// hashRing contains the nodes that may run shards, sorted by hash. A shard without an owner goes to
 // the first node with capacity at or after the shard's own hash. One node more or less therefore
 // changes few owners, and a shard need not be compared with every node.
-type circle struct {
+type hashRing struct {
 	salt   uint64 // hash of the job's name, so that jobs start on different nodes
 	places []place
 	each   int // shards that every node gets
@@ -64,8 +64,8 @@ type place struct {
 	items int // shards assigned so far
 }
 
-func newHashRing(job string, items int, nodes []Node) *circle {
-	c := &circle{places: make([]place, len(nodes))}
+func newHashRing(job string, items int, nodes []Node) *hashRing {
+	c := &hashRing{places: make([]place, len(nodes))}
 	c.salt = c.hash(job)
 	for i, n := range nodes {
 		c.places[i] = place{id: n.ID, hash: c.hash(n.ID)}
@@ -85,11 +85,11 @@ func newHashRing(job string, items int, nodes []Node) *circle {
 }
 
 // from returns the index of the first place at or after a hash. It may be len(places).
-func (c *circle) from(hash uint64) int {
+func (c *hashRing) from(hash uint64) int {
 	return sort.Search(len(c.places), func(i int) bool { return c.places[i].hash >= hash })
 }
 
-func (c *circle) find(id string) (at int, found bool) {
+func (c *hashRing) find(id string) (at int, found bool) {
 	hash := c.hash(id)
 	for at = c.from(hash); at < len(c.places) && c.places[at].hash == hash; at++ {
 		if c.places[at].id == id {
@@ -100,7 +100,7 @@ func (c *circle) find(id string) (at int, found bool) {
 }
 
 // take assigns one more shard to a node. It returns false if the node has no capacity.
-func (c *circle) take(at int) bool {
+func (c *hashRing) take(at int) bool {
 	p := &c.places[at]
 	if p.items == c.each && c.extra > 0 {
 		c.extra--
@@ -113,7 +113,7 @@ func (c *circle) take(at int) bool {
 
 // hash returns the FNV-1a hash of id, seeded with the salt and finished by mix. All versions must
 // compute the same hashes, so hash and mix must not change.
-func (c *circle) hash(id string) uint64 {
+func (c *hashRing) hash(id string) uint64 {
 	h := c.salt
 	for i := 0; i < len(id); i++ {
 		h = (h ^ uint64(id[i])) * 1099511628211

@@ -311,7 +311,7 @@ func TestAssignViews(t *testing.T) {
 
 // rendezvous assigns each shard to the node with the greatest combined hash.
 func rendezvous(items int, nodes []Node, _ []string) []string {
-	var c circle
+	var c hashRing
 	hashes, owners := make([]uint64, len(nodes)), make([]string, items)
 	for i, n := range nodes {
 		hashes[i] = c.hash(n.ID)

@@ -45,7 +45,7 @@ func TestStaleRules(t *testing.T) {
 					t.Fatal(err)
 				}
 				p := &process{link: &link{server: w.memory}, name: far, client: client, killed: make(chan struct{})}
-				run := func(ctx context.Context, it Item) error { return w.run(ctx, p, it) }
+				run := func(ctx context.Context, it Shard) error { return w.run(ctx, p, it) }
 				if p.job, err = New(tracing.New(client), "settle", Every(5*time.Second), 2, run, WithCoordinator(p.link)); err != nil {
 					t.Fatal(err)
 				}

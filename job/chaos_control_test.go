@@ -21,8 +21,8 @@ func sampleFrom(first int) []int {
 // TestChaosNotices removes one safeguard of the protocol at a time. The schedules that TestChaos
 // always runs must detect the resulting fault.
 func TestChaosNotices(t *testing.T) {
-	fence := func(after time.Duration) func(*storm) {
-		return func(s *storm) {
+	fence := func(after time.Duration) func(*chaosRun) {
+		return func(s *chaosRun) {
 			s.opts = append(s.opts, option(func(cfg config) config {
 				cfg.fence = after
 				return cfg
@@ -32,13 +32,13 @@ func TestChaosNotices(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		seed   int // the schedule that most probably detects the fault
-		change func(*storm)
+		change func(*chaosRun)
 	}{
-		{"nothing is compared at a publish", 13, func(s *storm) { s.memory.blind = true }},
+		{"nothing is compared at a publish", 13, func(s *chaosRun) { s.memory.blind = true }},
 		{"the fence comes after the takeover", 24, fence(2 * deadAfter)},
 		{"there is no fence", 24, fence(24 * time.Hour)},
-		{"fires are not compared", 13, func(s *storm) { s.memory.fireless = true }},
-		{"members do not say in which lane they are", 13, func(s *storm) { s.memory.laneless = true }},
+		{"fires are not compared", 13, func(s *chaosRun) { s.memory.fireless = true }},
+		{"members do not say in which lane they are", 13, func(s *chaosRun) { s.memory.laneless = true }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			for _, seed := range sampleFrom(tt.seed) {
@@ -57,9 +57,9 @@ func TestChaosNotices(t *testing.T) {
 // rejects tokens smaller than the greatest it has seen rejects all writes of the old run.
 func TestChaosToken(t *testing.T) {
 	for _, seed := range sampleFrom(24) {
-		v, s := weather(t, seed, func(s *storm) { s.heed.Store(int64(time.Hour)) })
+		v, s := weather(t, seed, func(s *chaosRun) { s.heed.Store(int64(time.Hour)) })
 		if v.Tokens > 0 {
-			t.Errorf("schedule %d: %s", seed, s.tell(v))
+			t.Errorf("schedule %d: %s", seed, s.describe(v))
 		}
 		stale, refused := writes(s.log.Entries())
 		if stale != refused {

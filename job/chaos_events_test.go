@@ -17,7 +17,7 @@ import (
 const noticed = 20 * time.Second
 
 // enter starts a process. A process without a colour is in the lane f-1.
-func (s *storm) enter(color sdk.Color) {
+func (s *chaosRun) enter(color sdk.Color) {
 	s.lives++
 	name := fmt.Sprintf("%c%d", 'a'+rune(s.seed.IntN(26)), s.lives)
 	off := s.upTo(2*skew) - skew
@@ -28,7 +28,7 @@ func (s *storm) enter(color sdk.Color) {
 	s.seen[name] = &known{color: color}
 	p := s.start(name, color, Every(s.period), s.items, append([]Option{clock}, s.opts...)...)
 	s.seen[name].well.set(true)
-	s.say("%s (%v) starts, its clock is %v off", name, color, off.Round(time.Millisecond))
+	s.logEvent("%s (%v) starts, its clock is %v off", name, color, off.Round(time.Millisecond))
 	if !s.calm {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -37,7 +37,7 @@ func (s *storm) enter(color sdk.Color) {
 }
 
 // pick returns a random process that is running and undisturbed, or nil.
-func (s *storm) pick() *process {
+func (s *chaosRun) pick() *process {
 	names := slices.DeleteFunc(s.names(), func(name string) bool { return !s.seen[name].well.throughout(time.Now(), time.Now()) })
 	if len(names) == 0 {
 		return nil
@@ -46,20 +46,20 @@ func (s *storm) pick() *process {
 }
 
 // leave restarts a process with an orderly shutdown.
-func (s *storm) leave() {
+func (s *chaosRun) leave() {
 	if p := s.pick(); p != nil {
 		s.exit(p)
 		s.replace(p)
 	}
 }
 
-func (s *storm) replace(p *process) {
+func (s *chaosRun) replace(p *process) {
 	s.after(s.upTo(40*time.Second), func() { s.enter(s.seen[p.name].color) })
 }
 
 // exit stops a process. The shutdown may take up to a minute.
-func (s *storm) exit(p *process) {
-	s.say("%s is told to stop", p.name)
+func (s *chaosRun) exit(p *process) {
+	s.logEvent("%s is told to stop", p.name)
 	delete(s.procs, p.name)
 	s.seen[p.name].well.set(false)
 	s.leaving++
@@ -69,14 +69,14 @@ func (s *storm) exit(p *process) {
 		err := p.client.Shutdown(ctx)
 		s.ended <- func() {
 			s.leaving--
-			s.say("%s has stopped: %v", p.name, err)
+			s.logEvent("%s has stopped: %v", p.name, err)
 			s.gone(p)
 		}
 	}()
 }
 
 // gone marks a stopped process as dead and disconnected.
-func (s *storm) gone(p *process) {
+func (s *chaosRun) gone(p *process) {
 	k := s.seen[p.name]
 	s.dead[p.name] = time.Now()
 	close(p.killed)
@@ -88,7 +88,7 @@ func (s *storm) gone(p *process) {
 
 // unhear removes a process from the member list after the delay with which the server detects its
 // loss.
-func (s *storm) unhear(p *process) {
+func (s *chaosRun) unhear(p *process) {
 	k := s.seen[p.name]
 	k.ghost.set(p.listed())
 	s.after(s.upTo(noticed), func() {
@@ -99,12 +99,12 @@ func (s *storm) unhear(p *process) {
 	})
 }
 
-func (s *storm) kill() {
+func (s *chaosRun) kill() {
 	p := s.pick()
 	if p == nil {
 		return
 	}
-	s.say("%s is killed", p.name)
+	s.logEvent("%s is killed", p.name)
 	delete(s.procs, p.name)
 	s.gone(p)
 	s.replace(p)
@@ -116,18 +116,18 @@ func (s *storm) kill() {
 }
 
 // outage returns how long a disconnection lasts.
-func (s *storm) outage() time.Duration {
+func (s *chaosRun) outage() time.Duration {
 	return s.upTo(one(s, 5*time.Second, 30*time.Second, 2*time.Minute))
 }
 
-func (s *storm) cut() {
+func (s *chaosRun) cut() {
 	if p := s.pick(); p != nil {
 		s.cutOff(p, s.outage())
 	}
 }
 
 // cutAll disconnects all processes from the server.
-func (s *storm) cutAll() {
+func (s *chaosRun) cutAll() {
 	d := s.outage()
 	for p := s.pick(); p != nil; p = s.pick() {
 		s.cutOff(p, d)
@@ -135,8 +135,8 @@ func (s *storm) cutAll() {
 }
 
 // cutOff disconnects a process for a duration of d.
-func (s *storm) cutOff(p *process, d time.Duration) {
-	s.say("%s is cut off for %v", p.name, d)
+func (s *chaosRun) cutOff(p *process, d time.Duration) {
+	s.logEvent("%s is cut off for %v", p.name, d)
 	k := s.seen[p.name]
 	k.well.set(false)
 	k.lost.set(true)
@@ -146,7 +146,7 @@ func (s *storm) cutOff(p *process, d time.Duration) {
 		if _, dead := s.dead[p.name]; dead {
 			return
 		}
-		s.say("%s is back", p.name)
+		s.logEvent("%s is back", p.name)
 		p.cut(false)
 		p.appear()
 		k.lost.set(false)
@@ -156,10 +156,10 @@ func (s *storm) cutOff(p *process, d time.Duration) {
 }
 
 // unseen removes a process from the member list for a while. The process stays connected.
-func (s *storm) unseen() {
+func (s *chaosRun) unseen() {
 	if p := s.pick(); p != nil {
 		d := s.upTo(time.Minute)
-		s.say("%s is not on the list for %v", p.name, d)
+		s.logEvent("%s is not on the list for %v", p.name, d)
 		p.vanish()
 		s.seen[p.name].away.set(true)
 		s.after(d, func() {
@@ -172,7 +172,7 @@ func (s *storm) unseen() {
 }
 
 // move changes the stage of a random colour.
-func (s *storm) move() {
+func (s *chaosRun) move() {
 	c, to := one(s, sdk.Blue, sdk.Green), one(s, sdk.Out, sdk.Registered, sdk.Consuming, sdk.Full, sdk.Full, sdk.Full)
 	if s.stage[c.Other()] < sdk.Full {
 		to = sdk.Full
@@ -182,8 +182,8 @@ func (s *storm) move() {
 	s.become(next[sdk.Blue], next[sdk.Green])
 }
 
-func (s *storm) become(blue, green sdk.Stage) {
-	s.say("blue is %v, green is %v", blue, green)
+func (s *chaosRun) become(blue, green sdk.Stage) {
+	s.logEvent("blue is %v, green is %v", blue, green)
 	next := map[sdk.Color]sdk.Stage{sdk.Blue: blue, sdk.Green: green}
 	for c, stage := range next {
 		if stage < sdk.Full {
@@ -205,57 +205,57 @@ func (s *storm) become(blue, green sdk.Stage) {
 }
 
 // longer changes the duration of runs.
-func (s *storm) longer() {
+func (s *chaosRun) longer() {
 	d := one(s, 0, 0, time.Second, 5*time.Second, 5*time.Second, 20*time.Second, 50*time.Second, 90*time.Second, 4*time.Minute)
-	s.say("items take %v", d)
+	s.logEvent("items take %v", d)
 	s.lasts(d)
 }
 
-func (s *storm) hold() {
+func (s *chaosRun) hold() {
 	admin := NewAdmin(s.memory, "order")
-	s.say("the job is put on hold: %v", admin.Hold(context.Background(), "settle", NoteOf("ann", "")))
+	s.logEvent("the job is put on hold: %v", admin.Hold(context.Background(), "settle", NoteOf("ann", "")))
 	s.after(s.upTo(2*time.Minute), func() {
-		s.say("the hold is over: %v", admin.Release(context.Background(), "settle"))
+		s.logEvent("the hold is over: %v", admin.Release(context.Background(), "settle"))
 	})
 }
 
 // ask requests a run of the job.
-func (s *storm) ask() {
+func (s *chaosRun) ask() {
 	note := NoteOf("ann", "")
 	err := NewAdmin(s.memory, "order").Run(context.Background(), "settle", note)
-	s.say("a run is asked for: %v", err)
+	s.logEvent("a run is asked for: %v", err)
 	if err == nil {
 		s.due = append(s.due, note.At)
 	}
 }
 
 // askInLane requests a run of the job in the lane.
-func (s *storm) askInLane() {
+func (s *chaosRun) askInLane() {
 	note := NoteOf("eve", "")
 	note.Lane = "f-1"
 	err := NewAdmin(s.memory, "order").Run(context.Background(), "settle", note)
-	s.say("a run in the lane is asked for: %v", err)
+	s.logEvent("a run in the lane is asked for: %v", err)
 	if err == nil {
 		s.asked = append(s.asked, note.At)
 	}
 }
 
 // garble makes the claim of a random shard unreadable.
-func (s *storm) garble() {
+func (s *chaosRun) garble() {
 	i := s.seed.IntN(s.items)
 	id := ItemDataID("order", "settle", i)
 	text, _ := s.memory.Load(context.Background(), id)
-	s.say("the claim of item %d is broken: %v", i, s.memory.Publish(context.Background(), id, fmt.Sprint("token: who knows ", rand.Int()), text))
+	s.logEvent("the claim of shard %d is broken: %v", i, s.memory.Publish(context.Background(), id, fmt.Sprint("token: who knows ", rand.Int()), text))
 }
 
 // forget deletes the agreement.
-func (s *storm) forget() {
-	s.say("the agreement is deleted")
+func (s *chaosRun) forget() {
+	s.logEvent("the agreement is deleted")
 	s.memory.remove(DataID("order", "settle"))
 }
 
-// tell returns the problems, all events, and the full history of one of the shards with a problem.
-func (s *storm) tell(v joblog.Verdict) string {
+// describe returns the problems, all events, and the full history of one of the shards with a problem.
+func (s *chaosRun) describe(v joblog.Verdict) string {
 	item := 0
 	_, _ = fmt.Sscanf(v.Problems[0], "settle.%d", &item)
 	agreed, claims := s.documents()
@@ -270,5 +270,5 @@ func (s *storm) tell(v joblog.Verdict) string {
 		}
 	}
 	slices.SortStableFunc(of, func(a, b string) int { return strings.Compare(a[:12], b[:12]) })
-	return strings.Join(slices.Concat(v.Problems, s.said, []string{fmt.Sprintf("item %d:", item)}, of), "\n")
+	return strings.Join(slices.Concat(v.Problems, s.eventLog, []string{fmt.Sprintf("item %d:", item)}, of), "\n")
 }

@@ -57,7 +57,7 @@ func TestChaos(t *testing.T) {
 		inLanes += s.items * len(s.asked)
 		fires += s.items * len(s.due)
 		if len(v.Problems) > 0 {
-			t.Errorf("%s=%d: %s", seedEnv, seed, s.tell(v))
+			t.Errorf("%s=%d: %s", seedEnv, seed, s.describe(v))
 		}
 	}
 	t.Logf("%d schedules, %d starts: %d doubles, %d on a drained colour, %d in the wrong lane, %d tokens that did not grow; "+
@@ -65,8 +65,8 @@ func TestChaos(t *testing.T) {
 		len(seeds), sum.Starts, sum.Doubles, sum.Drained, sum.Strays, sum.Tokens, sum.Fires, fires, inLanes, sum.Misses)
 }
 
-// storm is a service during one schedule.
-type storm struct {
+// chaosRun is a service during one schedule.
+type chaosRun struct {
 	*testService
 	facts
 
@@ -77,10 +77,10 @@ type storm struct {
 	stage map[sdk.Color]sdk.Stage
 	lives int // number of processes started so far
 
-	todo    []event // scheduled events
-	leaving int     // processes that are stopping
-	ended   chan func()
-	said    []string
+	todo     []event // scheduled events
+	leaving  int     // processes that are stopping
+	ended    chan func()
+	eventLog []string
 }
 
 type event struct {
@@ -89,9 +89,9 @@ type event struct {
 }
 
 // weather runs a schedule and evaluates it. It first calls change, if it is not nil.
-func weather(t *testing.T, seed int, change func(*storm)) (v joblog.Verdict, s *storm) {
+func weather(t *testing.T, seed int, change func(*chaosRun)) (v joblog.Verdict, s *chaosRun) {
 	synctest.Test(t, func(t *testing.T) {
-		s = &storm{
+		s = &chaosRun{
 			testService: newTestService(t), seed: rand.New(rand.NewPCG(uint64(seed), 0)), ended: make(chan func()),
 			stage: map[sdk.Color]sdk.Stage{sdk.Blue: sdk.Full, sdk.Green: sdk.Full},
 		}
@@ -110,20 +110,20 @@ func weather(t *testing.T, seed int, change func(*storm)) (v joblog.Verdict, s *
 		}
 		s.blow()
 		agreed, claims := s.documents()
-		v = s.judge(s.log.Entries(), agreed, claims, s.rules)
+		v = s.verify(s.log.Entries(), agreed, claims, s.rules)
 	})
 	return v, s
 }
 
 // one returns a random element of of.
-func one[T any](s *storm, of ...T) T { return of[s.seed.IntN(len(of))] }
+func one[T any](s *chaosRun, of ...T) T { return of[s.seed.IntN(len(of))] }
 
-func (s *storm) upTo(d time.Duration) time.Duration {
+func (s *chaosRun) upTo(d time.Duration) time.Duration {
 	return 1 + time.Duration(s.seed.Int64N(int64(d)))
 }
 
 // blow triggers random events for 10 minutes. Then it gives the service time to recover.
-func (s *storm) blow() {
+func (s *chaosRun) blow() {
 	s.full[sdk.Blue].set(true)
 	s.full[sdk.Green].set(true)
 	s.longer()
@@ -137,7 +137,7 @@ func (s *storm) blow() {
 	for end := from.Add(10 * time.Minute); time.Now().Before(end); s.pass(s.upTo(s.pace)) {
 		one(s, s.move, s.move, s.move, s.leave, s.kill, s.cut, s.cut, s.cut, s.cutAll, s.unseen, s.longer, s.longer, s.hold, s.ask, s.askInLane, s.askInLane, s.garble, s.forget)()
 	}
-	s.say("it calms down")
+	s.logEvent("it calms down")
 	s.pass(3 * time.Minute)
 	s.lasts(time.Second)
 	s.become(sdk.Full, sdk.Full)
@@ -157,16 +157,16 @@ func (s *storm) blow() {
 }
 
 // names returns the names of the running processes, sorted.
-func (s *storm) names() []string { return slices.Sorted(maps.Keys(s.procs)) }
+func (s *chaosRun) names() []string { return slices.Sorted(maps.Keys(s.procs)) }
 
 // after schedules an event.
-func (s *storm) after(d time.Duration, do func()) {
+func (s *chaosRun) after(d time.Duration, do func()) {
 	s.todo = append(s.todo, event{time.Now().Add(d), do})
 	slices.SortStableFunc(s.todo, func(a, b event) int { return a.at.Compare(b.at) })
 }
 
 // pass lets time pass and runs the events that are due in it.
-func (s *storm) pass(d time.Duration) {
+func (s *chaosRun) pass(d time.Duration) {
 	for end := time.Now().Add(d); ; {
 		next := event{end, nil}
 		if len(s.todo) > 0 && !s.todo[0].at.After(end) {
@@ -186,16 +186,16 @@ func (s *storm) pass(d time.Duration) {
 	}
 }
 
-// say records an event.
-func (s *storm) say(format string, args ...any) {
+// logEvent records an event.
+func (s *chaosRun) logEvent(format string, args ...any) {
 	s.stir = append(s.stir, time.Now())
-	s.said = append(s.said, stamp(time.Now())+fmt.Sprintf(format, args...))
+	s.eventLog = append(s.eventLog, stamp(time.Now())+fmt.Sprintf(format, args...))
 }
 
 func stamp(t time.Time) string { return t.UTC().Format("15:04:05.000 ") }
 
 // documents returns all versions of the agreement and of the claims.
-func (s *storm) documents() (agreed []version, claims [][]version) {
+func (s *chaosRun) documents() (agreed []version, claims [][]version) {
 	for i := range s.items {
 		claims = append(claims, s.memory.past[ItemDataID("order", "settle", i)])
 	}

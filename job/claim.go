@@ -21,8 +21,8 @@ const (
 // ErrClaim reports that a claim cannot be read, for example after a manual edit.
 var ErrClaim = errors.New("invalid claim")
 
-// fire is a trigger time of a job.
-type fire struct {
+// triggerTime is a trigger time of a job.
+type triggerTime struct {
 	at   time.Time
 	lane string // lane in which an operator requested the run; "" for the baseline
 }
@@ -65,7 +65,7 @@ func (c Claim) document(nonce string) (string, error) {
 // begun returns the claim of a process that starts the shard for a trigger time. The token is the
 // current time in milliseconds since 1970, or the last token + 1 if that is greater. Tokens
 // therefore also grow after claims were lost or restored from a backup.
-func (c Claim) begun(f fire, self Member, now time.Time) Claim {
+func (c Claim) begun(f triggerTime, self Member, now time.Time) Claim {
 	next := Claim{
 		Token: max(c.Token+1, now.UnixMilli()), Fire: c.Fire, InLane: c.InLane, Lane: f.lane, Running: true, By: self.ID, Host: self.Host,
 	}
@@ -82,7 +82,7 @@ func (c Claim) fired(lane string) time.Time {
 }
 
 // passed returns the claim with all trigger times up to f marked as handled.
-func (c Claim) passed(f fire) Claim {
+func (c Claim) passed(f triggerTime) Claim {
 	if f.lane != "" {
 		c.InLane = f.at.UTC()
 	} else {
@@ -121,7 +121,7 @@ const (
 // Runs in the baseline and runs in lanes do not change each other's claims unless they need the
 // shard. If they do, a run in a lane also waits for a run that must be repeated, and for an
 // unreadable claim to be replaced.
-func (c Claim) next(due fire, self string, still time.Duration, again bool) move {
+func (c Claim) next(due triggerTime, self string, still time.Duration, again bool) move {
 	owed, same := c.fired(due.lane).Before(due.at), c.Lane == due.lane
 	again = again && c.By != self
 	switch {

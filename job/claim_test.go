@@ -8,11 +8,11 @@ import (
 func TestClaimNext(t *testing.T) {
 	due, before, after := time.Unix(100, 0), time.Unix(40, 0), time.Unix(160, 0)
 	for _, tt := range []struct {
-		name  string
-		claim Claim
-		still time.Duration
-		again bool
-		want  move
+		name           string
+		claim          Claim
+		still          time.Duration
+		isRepeatedHour bool
+		want           move
 	}{
 		{"never ran", Claim{}, 0, false, start},
 		{"owed", Claim{Fire: before}, 0, false, start},
@@ -30,7 +30,7 @@ func TestClaimNext(t *testing.T) {
 		{"or taken over", Claim{Fire: before, InLane: due, Lane: "f", Running: true, By: "b"}, deadAfter, true, start},
 		{"it is for its lane to begin it again", Claim{Fire: due, InLane: due, Lane: "f", Running: true, By: "b"}, deadAfter, true, rest},
 	} {
-		if got := tt.claim.next(fire{at: due}, "a", tt.still, tt.again); got != tt.want {
+		if got := tt.claim.next(triggerTime{at: due}, "a", tt.still, tt.isRepeatedHour); got != tt.want {
 			t.Errorf("%s: move %d, want %d", tt.name, got, tt.want)
 		}
 	}
@@ -39,11 +39,11 @@ func TestClaimNext(t *testing.T) {
 func TestClaimNextInLane(t *testing.T) {
 	due, before, after := time.Unix(100, 0), time.Unix(40, 0), time.Unix(160, 0)
 	for _, tt := range []struct {
-		name  string
-		claim Claim
-		still time.Duration
-		again bool
-		want  move
+		name           string
+		claim          Claim
+		still          time.Duration
+		isRepeatedHour bool
+		want           move
 	}{
 		{"the schedule does not count", Claim{Fire: after, InLane: before}, 0, false, start},
 		{"begun", Claim{Fire: before, InLane: due}, 0, false, rest},
@@ -54,7 +54,7 @@ func TestClaimNextInLane(t *testing.T) {
 		{"its process died", Claim{InLane: due, Lane: "f", Running: true, By: "b"}, deadAfter, false, free},
 		{"and it is begun again", Claim{InLane: due, Lane: "f", Running: true, By: "b"}, deadAfter, true, start},
 	} {
-		if got := tt.claim.next(fire{due, "f"}, "a", tt.still, tt.again); got != tt.want {
+		if got := tt.claim.next(triggerTime{due, "f"}, "a", tt.still, tt.isRepeatedHour); got != tt.want {
 			t.Errorf("%s: move %d, want %d", tt.name, got, tt.want)
 		}
 	}
@@ -62,11 +62,11 @@ func TestClaimNextInLane(t *testing.T) {
 
 func TestTokensGrow(t *testing.T) {
 	now := time.UnixMilli(5000)
-	c := Claim{}.begun(fire{at: now}, Member{ID: "a"}, now)
+	c := Claim{}.begun(triggerTime{at: now}, Member{ID: "a"}, now)
 	if c.Token != 5000 {
 		t.Errorf("the first token is %d, want the time, so that it is greater than one that was lost", c.Token)
 	}
-	if again := c.begun(fire{now, "f"}, Member{ID: "b"}, now.Add(-time.Second)); again.Token != 5001 {
+	if again := c.begun(triggerTime{now, "f"}, Member{ID: "b"}, now.Add(-time.Second)); again.Token != 5001 {
 		t.Errorf("by a clock that is behind, the next token is %d", again.Token)
 	}
 }

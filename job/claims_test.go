@@ -63,7 +63,7 @@ func TestOldClaims(t *testing.T) {
 			for i := range 4 {
 				text, _ := w.memory.Load(t.Context(), ItemDataID("order", "settle", i))
 				if c, err := ParseClaim(text); err != nil || c.Running {
-					t.Errorf("20 s after the run, the claim of item %d is %+v, %v", i, c, err)
+					t.Errorf("20 s after the run, the claim of shard %d is %+v, %v", i, c, err)
 				}
 			}
 			w.move(sdk.Full, sdk.Full)

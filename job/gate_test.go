@@ -68,7 +68,7 @@ func TestManyJobsClose(t *testing.T) {
 		jobs := make([]*Job, soak.Pick(200, 1000))
 		for i := range jobs {
 			var err error
-			jobs[i], err = New(tracer, "job"+strconv.Itoa(i), Cron("0 0 1 1 *"), 1, func(context.Context, Item) error { return nil })
+			jobs[i], err = New(tracer, "job"+strconv.Itoa(i), Cron("0 0 1 1 *"), 1, func(context.Context, Shard) error { return nil })
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -114,7 +114,7 @@ func TestShutdownWaitsAndStops(t *testing.T) {
 
 // TestWithoutClaims checks that a colour is drained even if no claims are written.
 func TestWithoutClaims(t *testing.T) {
-	inWorld(t, 4, func(t *testing.T, w *testService) {
+	withCluster(t, 4, func(t *testing.T, w *testService) {
 		time.Sleep(5 * time.Minute)
 		if n := w.writes(); n > 3 {
 			t.Errorf("%d documents written", n)

@@ -14,9 +14,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// inWorld runs a test in fake time, with two blue and two green processes whose job runs each
+// withCluster runs a test in fake time, with two blue and two green processes whose job runs each
 // minute. At the end it checks the log of all runs.
-func inWorld(t *testing.T, items int, f func(t *testing.T, w *testService), opts ...Option) {
+func withCluster(t *testing.T, items int, f func(t *testing.T, w *testService), opts ...Option) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
@@ -48,7 +48,7 @@ func (w *testService) starts(since time.Time, of ...sdk.Color) (all []joblog.Ent
 }
 
 func TestEachFireOnce(t *testing.T) {
-	inWorld(t, 8, func(t *testing.T, w *testService) {
+	withCluster(t, 8, func(t *testing.T, w *testService) {
 		from := time.Now()
 		time.Sleep(30 * time.Minute)
 		w.fires(minutely, 8, from, time.Now().Add(-5*time.Second))
@@ -63,7 +63,7 @@ func TestEachFireOnce(t *testing.T) {
 }
 
 func TestDrain(t *testing.T) {
-	inWorld(t, 8, func(t *testing.T, w *testService) {
+	withCluster(t, 8, func(t *testing.T, w *testService) {
 		w.lasts(90 * time.Second)
 		from := time.Now()
 		time.Sleep(time.Minute) // until all shards are running
@@ -101,7 +101,7 @@ func TestDrain(t *testing.T) {
 }
 
 func TestConsumingRunsNothing(t *testing.T) {
-	inWorld(t, 8, func(t *testing.T, w *testService) {
+	withCluster(t, 8, func(t *testing.T, w *testService) {
 		w.move(sdk.Consuming, sdk.Full)
 		from := time.Now()
 		time.Sleep(10 * time.Minute)
@@ -115,7 +115,7 @@ func TestConsumingRunsNothing(t *testing.T) {
 // TestDrainAtTheFire checks that a drain at the moment of a trigger time loses no run.
 func TestDrainAtTheFire(t *testing.T) {
 	for _, off := range []time.Duration{-time.Millisecond, 0, time.Millisecond, 50 * time.Millisecond, 300 * time.Millisecond} {
-		inWorld(t, 16, func(_ *testing.T, w *testService) {
+		withCluster(t, 16, func(_ *testing.T, w *testService) {
 			for _, p := range w.procs {
 				p.slow(200 * time.Millisecond)
 			}
@@ -136,7 +136,7 @@ func TestDrainAtTheFire(t *testing.T) {
 }
 
 func TestStopHandsOver(t *testing.T) {
-	inWorld(t, 8, func(_ *testing.T, w *testService) {
+	withCluster(t, 8, func(_ *testing.T, w *testService) {
 		from := time.Now()
 		for i := range 10 {
 			time.Sleep(time.Until(minutely.Next(time.Now())) - time.Duration(i)*time.Millisecond)
@@ -157,7 +157,7 @@ func TestKill(t *testing.T) {
 		want int // number of starts for the trigger time
 	}{{"next fire", nil, 8}, {"failover", []Option{WithFailover()}, 10}} {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, 8, func(t *testing.T, w *testService) {
+			withCluster(t, 8, func(t *testing.T, w *testService) {
 				w.rules.Again = len(tt.opts) > 0
 				w.lasts(20 * time.Second)
 				from := time.Now()
@@ -179,7 +179,7 @@ func TestKill(t *testing.T) {
 // TestFence checks a process that cannot renew its claims. It stops its runs before other processes
 // take the shards over, and continues when the coordinator is reachable again.
 func TestFence(t *testing.T) {
-	inWorld(t, 8, func(t *testing.T, w *testService) {
+	withCluster(t, 8, func(t *testing.T, w *testService) {
 		w.lasts(50 * time.Minute)
 		time.Sleep(40 * time.Second)
 		lost := w.procs["b1"]
@@ -210,7 +210,7 @@ func TestFence(t *testing.T) {
 }
 
 func TestHoldAndManual(t *testing.T) {
-	inWorld(t, 4, func(t *testing.T, w *testService) {
+	withCluster(t, 4, func(t *testing.T, w *testService) {
 		admin := NewAdmin(w.memory, "order")
 		if err := admin.Hold(t.Context(), "settle", NoteOf("ann", "month's end")); err != nil {
 			t.Fatal(err)
@@ -256,7 +256,7 @@ func TestLongRuns(t *testing.T) {
 		want time.Duration // time between two starts
 	}{{"misfire", nil, 90 * time.Second}, {"without", []Option{WithoutMisfire()}, 2 * time.Minute}} {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, 1, func(t *testing.T, w *testService) {
+			withCluster(t, 1, func(t *testing.T, w *testService) {
 				w.lasts(90 * time.Second)
 				time.Sleep(10 * time.Minute)
 				starts := w.starts(time.Time{})
@@ -299,7 +299,7 @@ func TestTwoDefinitions(t *testing.T) {
 }
 
 func TestEditedClaim(t *testing.T) {
-	inWorld(t, 2, func(t *testing.T, w *testService) {
+	withCluster(t, 2, func(t *testing.T, w *testService) {
 		time.Sleep(40 * time.Second)
 		id := ItemDataID("order", "settle", 0)
 		text, _ := w.memory.Load(t.Context(), id)
@@ -316,7 +316,7 @@ func TestBadArguments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
 		p := w.start("b1", sdk.Blue, minutely, 1)
-		run := func(context.Context, Item) error { return nil }
+		run := func(context.Context, Shard) error { return nil }
 		for _, tt := range []struct {
 			name     string
 			schedule Schedule
@@ -352,7 +352,7 @@ func TestPanicIsAnError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
 		p := w.start("b1", sdk.Blue, minutely, 1)
-		j, err := New(p.job.gate.tracer, "odd", minutely, 2, func(_ context.Context, it Item) error {
+		j, err := New(p.job.gate.tracer, "odd", minutely, 2, func(_ context.Context, it Shard) error {
 			if it.Number == 0 {
 				panic("odd")
 			}
@@ -469,7 +469,7 @@ func TestStartingDeadline(t *testing.T) {
 		deadline time.Duration
 		want     int
 	}{{20 * time.Second, 0}, {40 * time.Second, 2}} {
-		inWorld(t, 2, func(t *testing.T, w *testService) {
+		withCluster(t, 2, func(t *testing.T, w *testService) {
 			time.Sleep(time.Minute)
 			admin := NewAdmin(w.memory, "order")
 			if err := admin.Hold(t.Context(), "settle", NoteOf("ann", "")); err != nil {
@@ -491,7 +491,7 @@ func TestStartingDeadline(t *testing.T) {
 // TestRestartsOfBothColours checks that each trigger time has one run while a release drains both
 // colours in turn and restarts their processes.
 func TestRestartsOfBothColours(t *testing.T) {
-	inWorld(t, 4, func(_ *testing.T, w *testService) {
+	withCluster(t, 4, func(_ *testing.T, w *testService) {
 		from := time.Now()
 		restart := func(color sdk.Color, names ...string) {
 			for _, name := range names {

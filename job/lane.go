@@ -31,21 +31,21 @@ func serving(rules *sdk.Rules, service, lane string, members []Member) func(Memb
 
 // inLane returns the newest run that was requested in a lane. It returns the zero fire if there is
 // none, or if the lane is closing or no longer exists.
-func (j *Job) inLane() fire {
+func (j *Job) inLane() triggerTime {
 	a := j.lastAgreement()
 	if a == nil || a.InLane == nil {
-		return fire{}
+		return triggerTime{}
 	}
 	if l, there := j.gate.client.Rules().Lane(a.InLane.Lane); !there || l.Closing {
-		return fire{}
+		return triggerTime{}
 	}
-	return fire{a.InLane.At, a.InLane.Lane}
+	return triggerTime{a.InLane.At, a.InLane.Lane}
 }
 
 // due returns the trigger times that have come and can still start: the newest one of the baseline
 // and the newest one in a lane. A process in a lane only returns the latter.
-func (j *Job) due(now time.Time) (all []fire) {
-	for _, f := range []fire{j.scheduled(now), j.inLane()} {
+func (j *Job) due(now time.Time) (all []triggerTime) {
+	for _, f := range []triggerTime{j.scheduled(now), j.inLane()} {
 		if !f.at.After(now) && now.Sub(f.at) <= j.startDeadline() {
 			all = append(all, f)
 		}
@@ -55,7 +55,7 @@ func (j *Job) due(now time.Time) (all []fire) {
 
 // startOwnShards starts the shards of a trigger time that this process owns. It returns the delay until the
 // next attempt.
-func (j *Job) startOwnShards(a *Agreement, members []Member, due fire) (wait time.Duration) {
+func (j *Job) startOwnShards(a *Agreement, members []Member, due triggerTime) (wait time.Duration) {
 	if a.Hold != nil || !a.fits(j.definition.String(), due.lane) {
 		return 0
 	}

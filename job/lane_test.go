@@ -40,7 +40,7 @@ func TestOwnersInLanes(t *testing.T) {
 			APIVersion: sdk.APIVersion, Name: "shop", Revision: 1, State: sdk.Active, Services: []string{"order"},
 			Share: sdk.PerColor[int]{Green: 1}, Stage: stage, WhenEmpty: sdk.UseOther,
 		}})
-		a, _ := (*Agreement)(nil).settle(members, serving(rules, "order", "", nil), sdk.Identity{Service: "order"}, "settle", own, time.Unix(0, 0))
+		a, _ := (*Agreement)(nil).rebalance(members, serving(rules, "order", "", nil), sdk.Identity{Service: "order"}, "settle", own, time.Unix(0, 0))
 		for lane, chain := range order {
 			owners := a.Owners
 			if lane != "" {
@@ -118,9 +118,9 @@ func TestRunInLane(t *testing.T) {
 	})
 }
 
-// TestLaneBesideSchedule checks that a run in a lane and the runs of the schedule neither suppress
+// TestLaneInAdditionToSchedule checks that a run in a lane and the runs of the schedule neither suppress
 // nor overlap each other.
-func TestLaneBesideSchedule(t *testing.T) {
+func TestLaneInAdditionToSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
 		w.lanes = map[string]string{"f1": "f-1"}
@@ -241,7 +241,7 @@ func TestGateInLane(t *testing.T) {
 		if err := open.Open(); !errors.Is(err, ErrClosed) || !strings.Contains(err.Error(), "closing") {
 			t.Errorf("while the lane closes it says %v", err)
 		}
-		if _, err := New(tracing.New(client), "settle", minutely, 1, func(context.Context, Item) error { return nil }, WithLanes()); err == nil {
+		if _, err := New(tracing.New(client), "settle", minutely, 1, func(context.Context, Shard) error { return nil }, WithLanes()); err == nil {
 			t.Error("a job takes WithLanes")
 		}
 		if err := client.Shutdown(t.Context()); err != nil {
@@ -253,14 +253,14 @@ func TestGateInLane(t *testing.T) {
 // TestScheduleIsInNoLane checks that runs of the schedule are in no lane, even if their attributes
 // match one.
 func TestScheduleIsInNoLane(t *testing.T) {
-	inWorld(t, 1, func(t *testing.T, w *testService) {
+	withCluster(t, 1, func(t *testing.T, w *testService) {
 		time.Sleep(2 * time.Minute)
 		for _, e := range w.log.Entries() {
 			if e.Lane != "" {
 				t.Errorf("a fire of the schedule is in lane %s", e.Lane)
 			}
 		}
-	}, WithAttributes(func(Item) sdk.Attributes {
+	}, WithAttributes(func(Shard) sdk.Attributes {
 		return func(name string) (string, bool) { return "t1", name == "tenant" }
 	}))
 }

@@ -9,7 +9,7 @@ import (
 )
 
 func TestMetrics(t *testing.T) {
-	inWorld(t, 4, func(t *testing.T, w *testService) {
+	withCluster(t, 4, func(t *testing.T, w *testService) {
 		w.lasts(40 * time.Second)
 		var m metertest.Meter
 		if _, err := RegisterMetrics(&m, w.procs["b1"].job); err != nil {

@@ -39,7 +39,7 @@ func (j *Job) reconcileShards() time.Duration {
 	next := j.upcoming(now)
 	// A lane has no trigger times, so check again in case the first read was outdated.
 	if j.self.Lane != "" {
-		next = sooner(next, makeSure(time.Since(j.began), unfitFor))
+		next = sooner(next, nextRecheck(time.Since(j.began), unfitFor))
 	}
 	if len(j.due(now)) == 0 && j.lastAgreement() != nil && j.self.Lane == "" {
 		return next // no run can be due
@@ -60,22 +60,22 @@ func (j *Job) reconcileShards() time.Duration {
 	next = sooner(next, j.upcoming(now)) // the requested time may still be in the future on this clock
 	for _, due := range j.due(now) {
 		next = sooner(next, j.startOwnShards(a, members, due))
-		next = sooner(next, makeSure(now.Sub(due.at), j.startDeadline()))
+		next = sooner(next, nextRecheck(now.Sub(due.at), j.startDeadline()))
 	}
 	return next
 }
 
 // scheduled returns the newest trigger time, of the schedule or of a run that an operator
 // requested. It returns the zero fire in a lane.
-func (j *Job) scheduled(now time.Time) fire {
+func (j *Job) scheduled(now time.Time) triggerTime {
 	if j.self.Lane != "" {
-		return fire{}
+		return triggerTime{}
 	}
 	due := j.schedule.Last(now)
 	if at := j.manual(); at.After(due) && !at.After(now) {
 		due = at
 	}
-	return fire{at: due}
+	return triggerTime{at: due}
 }
 
 // manual returns the time of the newest run that an operator requested, or the zero time.
@@ -103,9 +103,9 @@ func (j *Job) upcoming(now time.Time) time.Duration {
 	return max(next.Sub(now), time.Millisecond)
 }
 
-// makeSure returns the delay until the next check that all shards were started. since is the time
+// nextRecheck returns the delay until the next check that all shards were started. since is the time
 // since the trigger time. It returns 0 if no check is left within gracePeriod.
-func makeSure(since, gracePeriod time.Duration) time.Duration {
+func nextRecheck(since, gracePeriod time.Duration) time.Duration {
 	for at := recheckDelay; at <= gracePeriod; at *= recheckSpacing {
 		if at > since {
 			return at - since
@@ -192,7 +192,7 @@ func (j *Job) syncAgreement(now time.Time) (*Agreement, []Member, error) {
 				return nil, nil, errBehind
 			}
 		}
-		there := a != nil && (a.founded() || j.self.Lane != "")
+		there := a != nil && (a.coversBaseline() || j.self.Lane != "")
 		switch {
 		case next == a || there && (j.isAgreementRecent() || !isLeader(members, j.mayStart, j.self.ID)):
 			return next, members, nil // all other processes compute the same
@@ -251,7 +251,7 @@ func (j *Job) members(ctx context.Context) ([]Member, error) {
 
 // nextAgreement returns the agreement that matches the current members and definitions.
 func (j *Job) nextAgreement(ctx context.Context, a *Agreement, members []Member, now time.Time) (*Agreement, error) {
-	next, replace := a.settle(members, j.mayStart, j.gate.self, j.name, j.definition, now)
+	next, replace := a.rebalance(members, j.mayStart, j.gate.self, j.name, j.definition, now)
 	if next != a {
 		next.Rules = j.basis()
 	}
@@ -272,7 +272,7 @@ func (j *Job) nextAgreement(ctx context.Context, a *Agreement, members []Member,
 	}
 	j.log.Info("bluegreen: the job has another definition from now on", "was", next.Definition, "is", j.definition)
 	next = next.redefined(j.definition, passed)
-	next, _ = next.settle(members, j.mayStart, j.gate.self, j.name, j.definition, now)
+	next, _ = next.rebalance(members, j.mayStart, j.gate.self, j.name, j.definition, now)
 	return next, nil
 }
 

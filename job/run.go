@@ -20,7 +20,7 @@ const (
 
 // startAttempt starts an attempt to run a shard for a trigger time. If no attempt can be made now, it
 // returns the delay until the next one.
-func (j *Job) startAttempt(number int, due fire) (wait time.Duration) {
+func (j *Job) startAttempt(number int, due triggerTime) (wait time.Duration) {
 	it := j.shard(number)
 	ok, wait := it.tryAcquire(due, j.lastAgreement().Since)
 	if !ok {
@@ -36,7 +36,7 @@ func (j *Job) startAttempt(number int, due fire) (wait time.Duration) {
 
 // attempt claims the shard, runs it and ends the claim. It returns how long to wait before the next
 // attempt.
-func (j *Job) attempt(it *shardState, due fire) (pause time.Duration) {
+func (j *Job) attempt(it *shardState, due triggerTime) (pause time.Duration) {
 	if err := j.gate.enter(); err != nil {
 		return 0
 	}
@@ -102,7 +102,7 @@ type shardRun struct {
 
 // claim claims the shard for a trigger time. It returns nil if the shard must not run, or not now.
 // If it returns both a start and an error, the claim may or may not have been written.
-func (j *Job) claim(it *shardState, due fire) (*shardRun, time.Duration, error) {
+func (j *Job) claim(it *shardState, due triggerTime) (*shardRun, time.Duration, error) {
 	select {
 	case j.slots <- struct{}{}:
 		defer func() { <-j.slots }()
@@ -119,7 +119,7 @@ func (j *Job) claim(it *shardState, due fire) (*shardRun, time.Duration, error) 
 	}
 }
 
-func (j *Job) claimOnce(ctx context.Context, it *shardState, due fire) (*shardRun, time.Duration, error) {
+func (j *Job) claimOnce(ctx context.Context, it *shardState, due triggerTime) (*shardRun, time.Duration, error) {
 	was, still, err := j.currentClaim(ctx, it)
 	if err != nil {
 		return nil, failPause, err
@@ -153,7 +153,7 @@ func (j *Job) claimOnce(ctx context.Context, it *shardState, due fire) (*shardRu
 }
 
 // cause returns the reason for a start. was is the previous claim.
-func (j *Job) cause(was Claim, f fire) Cause {
+func (j *Job) cause(was Claim, f triggerTime) Cause {
 	switch {
 	case was.Running && was.By != j.self.ID && was.Lane == f.lane && was.fired(f.lane).Equal(f.at):
 		return Failover
@@ -220,7 +220,7 @@ func (j *Job) replaceClaim(ctx context.Context, it *shardState, c Claim, nonce s
 	err = j.claims.Publish(ctx, ItemDataID(j.gate.self.Service, j.name, it.number), text, it.document())
 	if err != nil {
 		it.markStale()
-		return fmt.Errorf("claim of item %d: %w", it.number, err)
+		return fmt.Errorf("claim of shard %d: %w", it.number, err)
 	}
 	it.storeClaim(text, c)
 	return nil
@@ -322,7 +322,7 @@ func (j *Job) releaseClaim(it *shardState, r *shardRun) {
 	for pauses := backoff(); j.last.Err() == nil; {
 		ctx, cancel := context.WithTimeout(j.last, claimLimit)
 		err := j.updateClaim(ctx, it, r, func(c Claim) Claim {
-			return c.passed(fire{r.passed, c.Lane}).ended()
+			return c.passed(triggerTime{r.passed, c.Lane}).ended()
 		})
 		cancel()
 		if err == nil || errors.Is(err, ErrTaken) || errors.Is(err, sdk.ErrPermanent) {

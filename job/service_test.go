@@ -100,7 +100,7 @@ func (w *testService) start(name string, color sdk.Color, schedule Schedule, ite
 	client := w.client(name, color)
 	var err error
 	p := &process{link: &link{server: w.memory}, name: name, lane: w.lanes[name], client: client, killed: make(chan struct{})}
-	run := func(ctx context.Context, it Item) error { return w.run(ctx, p, it) }
+	run := func(ctx context.Context, it Shard) error { return w.run(ctx, p, it) }
 	if p.job, err = New(tracing.New(client), "settle", schedule, items, run, append([]Option{WithCoordinator(p.link)}, opts...)...); err != nil {
 		w.t.Fatal(err)
 	}
@@ -109,7 +109,7 @@ func (w *testService) start(name string, color sdk.Color, schedule Schedule, ite
 }
 
 // run is the function of the job.
-func (w *testService) run(ctx context.Context, p *process, it Item) error {
+func (w *testService) run(ctx context.Context, p *process, it Shard) error {
 	e := joblog.Entry{
 		At: time.Now(), Job: it.Job, Item: it.Number, Fire: it.Fire, Token: it.Token, Process: p.name, Color: it.Color.String(), Cause: string(it.Cause),
 		Of: p.lane, Lane: tracing.FromContext(ctx).Lane(),

@@ -72,7 +72,7 @@ func (it *shardState) document() string {
 // tryAcquire marks the shard as busy and returns true if a run for the trigger time can be attempted now.
 // Otherwise it returns the delay until the next attempt; 0 means to wait for a change. Trigger
 // times up to since count as handled.
-func (it *shardState) tryAcquire(due fire, since time.Time) (ok bool, wait time.Duration) {
+func (it *shardState) tryAcquire(due triggerTime, since time.Time) (ok bool, wait time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	c := it.claim

@@ -20,7 +20,7 @@ type Driver interface {
 	Join(ctx context.Context, group string, judge Judge) (Member, error)
 	// Members returns the colour and the lane of each member of the group, including this process.
 	// Members that do not use this SDK are only counted, in strangers.
-	Members(ctx context.Context, group string) (members []sdk.Caller, strangers int, err error)
+	Members(ctx context.Context, group string) (members []sdk.Caller, foreign int, err error)
 	// Backlog returns the number of unconfirmed messages of the group in all queues of its topics,
 	// including retries and messages that the group does not own. If the broker counts delivered
 	// messages as consumed, it is the number of messages that no member has received yet.

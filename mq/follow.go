@@ -58,7 +58,7 @@ func Follow(client *sdk.Client) *Follower {
 		Source: client.Source(), Logger: f.log, RetryFirst: followRetry, RetryMax: follow.PollInterval,
 		Apply: f.applyPushes, Read: f.read,
 	})
-	client.AddPart("mq history", followed{f})
+	client.AddPart("mq history", followerPart{f})
 	client.OnShutdown(sdk.StopClients, "mq history", follow.Go(f.loop.Run))
 	return f
 }
@@ -83,7 +83,7 @@ func (f *Follower) Problem() error {
 func (f *Follower) Loaded(ctx context.Context) error {
 	for {
 		f.mu.Lock()
-		ok, changed, err := f.followed(), f.changed, errors.Join(f.problem, f.failed)
+		ok, changed, err := f.isCurrent(), f.changed, errors.Join(f.problem, f.failed)
 		f.mu.Unlock()
 		if ok {
 			return nil
@@ -96,15 +96,15 @@ func (f *Follower) Loaded(ctx context.Context) error {
 	}
 }
 
-// followed reports whether the process knows the current history. The caller holds f.mu.
-func (f *Follower) followed() bool { return !f.last.IsZero() && f.problem == nil }
+// isCurrent reports whether the process knows the current history. The caller holds f.mu.
+func (f *Follower) isCurrent() bool { return !f.last.IsZero() && f.problem == nil }
 
 // behind returns the entry for the process's report if the process does not know the current
 // history.
 func (f *Follower) behind() (blind []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !f.followed() {
+	if !f.isCurrent() {
 		blind = append(blind, "mq: history of handovers")
 	}
 	return blind
@@ -209,10 +209,10 @@ func (f *Follower) Owner(ctx context.Context, sub Subscription, s Stamp) (Owners
 	if o := Owner(f.history.Load(), sub, s); !o.Ahead {
 		return o, nil
 	}
-	return f.hold(ctx, sub, s)
+	return f.awaitEpoch(ctx, sub, s)
 }
 
-func (f *Follower) hold(ctx context.Context, sub Subscription, s Stamp) (Ownership, error) {
+func (f *Follower) awaitEpoch(ctx context.Context, sub Subscription, s Stamp) (Ownership, error) {
 	f.held.Add(1)
 	defer f.held.Add(-1)
 	// A read that starts later returns every epoch that was published before the message was sent.

@@ -32,29 +32,29 @@ func (l *lockedLog) has(s string) bool {
 	return strings.Contains(l.text.String(), s)
 }
 
-// subscriberWorld contains processes that read the same documents, in a synctest bubble.
-type subscriberWorld struct {
+// subscriberCluster contains processes that read the same documents, in a synctest bubble.
+type subscriberCluster struct {
 	t      *testing.T
 	source *sdk.MemorySource
 	log    *lockedLog
 }
 
-func newSubscribers(t *testing.T, channels ...*sdk.Channel) *subscriberWorld {
+func newSubscribers(t *testing.T, channels ...*sdk.Channel) *subscriberCluster {
 	t.Helper()
 	source, err := sdk.NewMemorySource(channels...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &subscriberWorld{t, source, &lockedLog{}}
+	return &subscriberCluster{t, source, &lockedLog{}}
 }
 
 // client starts a process of the service stock. The test shuts it down at the end.
-func (w *subscriberWorld) client(c sdk.Color) *sdk.Client {
+func (w *subscriberCluster) client(c sdk.Color) *sdk.Client {
 	w.t.Helper()
 	return w.process(sdk.Identity{Service: "stock", Color: c})
 }
 
-func (w *subscriberWorld) process(id sdk.Identity) *sdk.Client {
+func (w *subscriberCluster) process(id sdk.Identity) *sdk.Client {
 	w.t.Helper()
 	client, err := sdk.NewClient(id, w.source,
 		sdk.WithLogger(slog.New(slog.NewTextHandler(w.log, nil))), sdk.WithLastGoodFile(""))
@@ -64,7 +64,7 @@ func (w *subscriberWorld) process(id sdk.Identity) *sdk.Client {
 	return client
 }
 
-func (w *subscriberWorld) end(clients ...*sdk.Client) {
+func (w *subscriberCluster) end(clients ...*sdk.Client) {
 	w.t.Helper()
 	for _, c := range clients {
 		if err := c.Shutdown(w.t.Context()); err != nil {
@@ -73,7 +73,7 @@ func (w *subscriberWorld) end(clients ...*sdk.Client) {
 	}
 }
 
-func (w *subscriberWorld) publish(h *History) {
+func (w *subscriberCluster) publish(h *History) {
 	w.t.Helper()
 	doc, err := h.Document()
 	if err != nil {

@@ -137,9 +137,9 @@ func (p process) toRun() Groups {
 	return p.before
 }
 
-type world [4]process
+type processSet [4]process
 
-func (w world) run() (all Groups) {
+func (w processSet) run() (all Groups) {
 	for _, p := range w {
 		all |= p.runs
 	}
@@ -148,7 +148,7 @@ func (w world) run() (all Groups) {
 
 // next returns every state that one step of one process leads to. In a step, a process receives the
 // rules, or joins or leaves one group.
-func (w world) next(leave func(w world, i int) Groups) (list []world) {
+func (w processSet) next(leave func(w processSet, i int) Groups) (list []processSet) {
 	for i, p := range w {
 		if !p.now {
 			w2 := w
@@ -172,7 +172,7 @@ func (w world) next(leave func(w world, i int) Groups) (list []world) {
 	return list
 }
 
-func waiting(w world, i int) Groups {
+func waiting(w processSet, i int) Groups {
 	var others []Running
 	for j, o := range w {
 		if j != i {
@@ -183,18 +183,18 @@ func waiting(w world, i int) Groups {
 }
 
 // hasty leaves a group without waiting for a successor.
-func hasty(w world, i int) Groups { return w[i].runs &^ w[i].toRun() }
+func hasty(w processSet, i int) Groups { return w[i].runs &^ w[i].toRun() }
 
 // explored is the result of all interleavings of a change.
 type explored struct{ orphaned, stuck bool }
 
-func exploreChange(before, after colorGroups, leave func(w world, i int) Groups) (x explored) {
-	var begin world
+func exploreChange(before, after colorGroups, leave func(w processSet, i int) Groups) (x explored) {
+	var begin processSet
 	for i := range begin {
 		c := sdk.Colors[i%2]
 		begin[i] = process{color: c, runs: before[c], before: before[c], after: after[c]}
 	}
-	seen, todo := map[world]bool{begin: true}, []world{begin}
+	seen, todo := map[processSet]bool{begin: true}, []processSet{begin}
 	for len(todo) > 0 {
 		w := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]

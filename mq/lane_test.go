@@ -104,8 +104,8 @@ func TestSetLanes(t *testing.T) {
 // crew is the state of all processes that can run the group of f-1: those of the lane, of its
 // parent, of blue and of green.
 type crew struct {
-	members [len(kinds)]bool             // current members of the group
-	looked  [len(kinds)][len(kinds)]bool // members that each process saw at its last check
+	members  [len(kinds)]bool             // current members of the group
+	lastSeen [len(kinds)][len(kinds)]bool // members that each process saw at its last check
 }
 
 var kinds = [...]sdk.Caller{{Lane: "f-1"}, {Lane: "f-0"}, {Color: sdk.Blue}, {Color: sdk.Green}}
@@ -141,12 +141,12 @@ func (s crew) next(c conditions, hasty bool) (all []crew) {
 		if i < 2 && !c[i] {
 			continue // there is no such process
 		}
-		if s.looked[i] != s.members {
+		if s.lastSeen[i] != s.members {
 			s2 := s
-			s2.looked[i] = s.members
+			s2.lastSeen[i] = s.members
 			all = append(all, s2)
 		}
-		wants := l.RunBy(self, c[i], list(s.looked[i]))
+		wants := l.RunBy(self, c[i], list(s.lastSeen[i]))
 		if wants && !s.members[i] || !wants && s.members[i] && (hasty || mayLeaveLane(self, list(s.members))) {
 			s2 := s
 			s2.members[i] = wants
@@ -159,7 +159,7 @@ func (s crew) next(c conditions, hasty bool) (all []crew) {
 // Processes of the lane, its parent and the colours start, stop or are drained, and the others
 // notice it and act in any order. In the end the right processes run the group. The group is
 // without a member only after a process has disappeared.
-func TestWhoRunsALane(t *testing.T) {
+func TestLaneMembers(t *testing.T) {
 	var all []conditions
 	for _, colors := range [][2]bool{{true, true}, {true, false}, {false, true}} {
 		for i := range 4 {
@@ -186,7 +186,7 @@ func exploreCrew(before, after conditions, hasty bool) (orphaned bool, wrong []s
 	begin := crew{members: before.right()}
 	vanished := false
 	for i := range kinds {
-		begin.looked[i] = begin.members
+		begin.lastSeen[i] = begin.members
 		if i < 2 && begin.members[i] && !after[i] {
 			begin.members[i], vanished = false, true
 		}

@@ -169,7 +169,7 @@ func rewrite(t *rapid.T, h *History) *History {
 	return f
 }
 
-func TestParseHistoryNamesWhatIsWrong(t *testing.T) {
+func TestParseHistoryNamesErrors(t *testing.T) {
 	const head = "apiVersion: bluegreen/v1\nepoch: 2\nmarks: [aaaaaaaa, bbbbbbbb]\n"
 	entry := func(from, to int, rest string) string {
 		return fmt.Sprintf("- {service: stock, group: stock, topic: orders, channel: a, from: %d, to: %d%s}\n", from, to, rest)

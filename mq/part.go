@@ -12,7 +12,7 @@ type part struct{ *Runner }
 var (
 	_ sdk.Worker      = part{}
 	_ sdk.SectionPart = part{}
-	_ sdk.SectionPart = followed{}
+	_ sdk.SectionPart = followerPart{}
 )
 
 // Behind implements [sdk.Part].
@@ -53,15 +53,15 @@ func (p part) Section() any {
 	return sdk.Messages{Consumers: []sdk.Consumer{{Group: p.group, Topics: slices.Sorted(slices.Values(p.topics))}}}
 }
 
-// followed adapts a follower to the client's interfaces. A process that only sends messages has one
+// followerPart adapts a follower to the client's interfaces. A process that only sends messages has one
 // too, because it stamps them with the epoch that it knows.
-type followed struct{ *Follower }
+type followerPart struct{ *Follower }
 
 // Behind implements [sdk.Part]. It returns nil: consumers report a missing history, see [part].
-func (followed) Behind(*sdk.Channel) []string { return nil }
+func (followerPart) Behind(*sdk.Channel) []string { return nil }
 
 // Section implements [sdk.SectionPart].
-func (f followed) Section() any {
+func (f followerPart) Section() any {
 	h := f.History()
 	return sdk.Messages{Epoch: h.Epoch, Revision: h.Revision}
 }

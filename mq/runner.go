@@ -103,7 +103,7 @@ func Run(client *sdk.Client, follower *Follower, group string, topics []string, 
 func (r *Runner) add(p *place) {
 	p.wake, p.ended = make(chan struct{}, 1), make(chan struct{})
 	r.places = append(r.places, p)
-	go r.keep(p)
+	go r.maintainMembership(p)
 }
 
 func (r *Runner) poke() {
@@ -159,8 +159,8 @@ func (r *Runner) update(change func()) {
 	r.client.Recheck()
 }
 
-// keep joins and leaves one group until the runner stops.
-func (r *Runner) keep(p *place) {
+// maintainMembership joins and leaves one group until the runner stops.
+func (r *Runner) maintainMembership(p *place) {
 	defer close(p.ended)
 	for failures := 0; r.ctx.Err() == nil; {
 		wait, known := r.askLane(p) // wait is 0 if only a change requires the next check
@@ -195,7 +195,7 @@ func (r *Runner) keep(p *place) {
 			}
 			wait = askPause
 		default:
-			r.settled(p)
+			r.clearError(p)
 			if r.forget(p) {
 				return
 			}
@@ -204,8 +204,8 @@ func (r *Runner) keep(p *place) {
 	}
 }
 
-// settled clears the error of a place that is in the wanted state.
-func (r *Runner) settled(p *place) {
+// clearError clears the error of a place that is in the wanted state.
+func (r *Runner) clearError(p *place) {
 	if p.err != nil || p.moving { // only this goroutine writes them
 		r.update(func() { p.err, p.moving = nil, false })
 	}
@@ -369,7 +369,7 @@ func (r *Runner) Ready(ctx context.Context) error {
 		r.mu.Unlock()
 		read := r.client.Rules().Origin() != sdk.NotLoaded // read the origin before the status that depends on the rules
 		status := r.Status()
-		if read && status.settled() {
+		if read && status.isConverged() {
 			return nil
 		}
 		select {

@@ -105,7 +105,7 @@ func (b *groupsOnBroker) runs(color sdk.Color) (g Groups) {
 
 // subscribers contains a blue and a green process of one subscriber.
 type subscribers struct {
-	*subscriberWorld
+	*subscriberCluster
 	broker  *groupsOnBroker
 	clients map[sdk.Color]*sdk.Client
 	runners map[sdk.Color]*Runner
@@ -115,7 +115,7 @@ func newPair(t *testing.T) *subscribers {
 	t.Helper()
 	open, _ := opened(t)
 	s := &subscribers{
-		subscriberWorld: newSubscribers(t, idle("a", "stock")), broker: &groupsOnBroker{members: map[string][]sdk.Caller{}},
+		subscriberCluster: newSubscribers(t, idle("a", "stock")), broker: &groupsOnBroker{members: map[string][]sdk.Caller{}},
 		clients: map[sdk.Color]*sdk.Client{}, runners: map[sdk.Color]*Runner{},
 	}
 	s.publish(open)
@@ -423,7 +423,7 @@ func TestShutdownDuringALeave(t *testing.T) {
 		if err := r.Ready(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		s := &subscribers{subscriberWorld: w}
+		s := &subscribers{subscriberCluster: w}
 		s.move(100, sdk.Out, sdk.Full)
 		time.Sleep(time.Second) // the leave of base is in progress
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)

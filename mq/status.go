@@ -72,7 +72,7 @@ func (r *Runner) Status() Status {
 	return s
 }
 
-func (s *Status) settled() bool {
+func (s *Status) isConverged() bool {
 	for _, g := range s.Groups {
 		if g.Wanted != g.Joined || g.moving {
 			return false
@@ -106,7 +106,7 @@ func (r *Runner) watch() {
 		for _, p := range r.all() {
 			now := seen{}
 			if r.exists(p) {
-				now = r.look(p)
+				now = r.readGroup(p)
 				r.checkMember(p)
 			}
 			r.mu.Lock()
@@ -144,12 +144,12 @@ func (r *Runner) exists(p *place) bool {
 	return false
 }
 
-// look reads the members and the backlog of a group from the broker.
-func (r *Runner) look(p *place) (now seen) {
+// readGroup reads the members and the backlog of a group from the broker.
+func (r *Runner) readGroup(p *place) (now seen) {
 	ctx, cancel := context.WithTimeout(r.ctx, askLimit)
 	defer cancel()
 	var backlog int64
-	members, strangers, err := r.driver.Members(ctx, p.name)
+	members, foreign, err := r.driver.Members(ctx, p.name)
 	if err == nil {
 		backlog, err = r.driver.Backlog(ctx, p.name)
 	}
@@ -159,7 +159,7 @@ func (r *Runner) look(p *place) (now seen) {
 		}
 		return seen{err: err}
 	}
-	now = seen{known: true, members: len(members) + strangers, strangers: strangers, backlog: backlog}
+	now = seen{known: true, members: len(members) + foreign, strangers: foreign, backlog: backlog}
 	now.alone = now.members == 0 && backlog > 0
 	if now.alone && !p.seen.alone { // only this goroutine writes p.seen
 		r.log.Error("bluegreen: messages wait in a consumer group without members", "group", p.name, "backlog", backlog)

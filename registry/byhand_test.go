@@ -95,7 +95,7 @@ func TestFollowReconcilesEachPort(t *testing.T) {
 	})
 }
 
-func TestFollowRefusesWhatWouldReplace(t *testing.T) {
+func TestFollowRefusesReplacingInstances(t *testing.T) {
 	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
 		f := newFake()
 		first, err := Follow(b.client, f, []vo.RegisterInstanceParam{byHand("order", 8080)})

@@ -45,8 +45,8 @@ type editsForgetter interface {
 
 // forgetOldEdits makes the registry delete edits that are older than the process and override a
 // record. It does so at most once per record.
-func (n *Naming) forgetOldEdits(look *looker, r *record, want State) {
-	forgetter, ok := look.own.(editsForgetter)
+func (n *Naming) forgetOldEdits(reader *registryReader, r *record, want State) {
+	forgetter, ok := reader.own.(editsForgetter)
 	n.mu.Lock()
 	due := ok && r.batch != nil && r.drift != "" && r.repaired && r.confirmed && !r.edits.shown && r.edits.forgotten.IsZero()
 	if due {

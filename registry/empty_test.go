@@ -10,7 +10,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 )
 
-func TestEmptyListIsToldOnceItLasts(t *testing.T) {
+func TestLastingEmptyListIsDelivered(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		lists []int // lengths, each a second after the one before
@@ -25,9 +25,9 @@ func TestEmptyListIsToldOnceItLasts(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				inner := &silent{fake: newFake()}
 				n := &Naming{INamingClient: inner}
-				began, told := time.Now(), []string{}
+				began, reported := time.Now(), []string{}
 				param := &vo.SubscribeParam{ServiceName: service, SubscribeCallback: func(list []model.Instance, _ error) {
-					told = append(told, fmt.Sprintf("%v:%d", time.Since(began), len(list)))
+					reported = append(reported, fmt.Sprintf("%v:%d", time.Since(began), len(list)))
 				}}
 				if err := n.Subscribe(param); err != nil {
 					t.Fatal(err)
@@ -38,7 +38,7 @@ func TestEmptyListIsToldOnceItLasts(t *testing.T) {
 				}
 				time.Sleep(time.Minute)
 				synctest.Wait()
-				if got := fmt.Sprint(told); got != c.want {
+				if got := fmt.Sprint(reported); got != c.want {
 					t.Errorf("told %s, want %s", got, c.want)
 				}
 			})

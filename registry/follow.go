@@ -18,17 +18,17 @@ import (
 )
 
 const (
-	retryFirst = time.Second // pause after the first failed write; doubled after each further one
-	retryMax   = 30 * time.Second
-	heldPause  = 3 * time.Second // between two checks whether the other colour is live
-	settleTime = 3 * time.Second // after a write, until the registry is expected to show it
+	retryFirst   = time.Second // pause after the first failed write; doubled after each further one
+	retryMax     = 30 * time.Second
+	heldPause    = 3 * time.Second // between two checks whether the other colour is live
+	visibleAfter = 3 * time.Second // after a write, until the registry is expected to show it
 )
 
 // follow runs the only goroutine that writes records after a change of the rules.
 func (n *Naming) follow(ctx context.Context) {
 	defer close(n.done)
-	look := &looker{open: n.cfg.reader, fallback: n.INamingClient}
-	defer look.close()
+	reader := &registryReader{open: n.cfg.reader, fallback: n.INamingClient}
+	defer reader.close()
 	tick := time.NewTicker(n.cfg.reconcile)
 	defer tick.Stop()
 	due := time.NewTimer(time.Hour)
@@ -44,8 +44,8 @@ func (n *Naming) follow(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-n.wake:
-			n.checkAssumed(look)
-			n.joinWeights(look)
+			n.checkAssumed(reader)
+			n.joinWeights(reader)
 			n.letGo()
 			limit := n.delayLimit()
 			if (!pending || retry.isObsolete(n.cause()) || retry.pause == 0 && limit < bound) && len(n.outdated()) > 0 {
@@ -54,22 +54,22 @@ func (n *Naming) follow(ctx context.Context) {
 			}
 			continue
 		case <-tick.C:
-			n.reconcile(look)
+			n.reconcile(reader)
 			if pending || len(n.outdated()) == 0 {
 				continue
 			}
 		case <-verify.C:
-			n.reconcile(look)
+			n.reconcile(reader)
 			continue
 		case <-due.C:
 		}
 		pending = false
 		cause := n.cause()
-		switch again := n.writeOutdated(ctx, look); again {
+		switch again := n.writeOutdated(ctx, reader); again {
 		case 0:
 			retry = backoff{}
 			// nacos-sdk-go may repeat an older registration when it reconnects.
-			verify.Reset(settleTime + sdk.RandomDelay(settleTime))
+			verify.Reset(visibleAfter + sdk.RandomDelay(visibleAfter))
 		case heldPause:
 			pending, bound = true, 0
 			due.Reset(heldPause)
@@ -126,13 +126,13 @@ func (n *Naming) outdated() (list []*record) {
 
 // writeOutdated writes each outdated record once. It returns 0 if all records are up to date,
 // heldPause if only held records remain, and otherwise retryFirst.
-func (n *Naming) writeOutdated(ctx context.Context, look *looker) (again time.Duration) {
+func (n *Naming) writeOutdated(ctx context.Context, reader *registryReader) (again time.Duration) {
 	alone := false // a check found no live instance of the other colour; this is valid for all records
 	for _, r := range n.outdated() {
 		if ctx.Err() != nil {
 			return 0
 		}
-		err := n.writeOne(r, look, alone)
+		err := n.writeOne(r, reader, alone)
 		switch {
 		case errors.Is(err, errHeld):
 			alone = true
@@ -152,13 +152,13 @@ var errHeld = errors.New("the other colour has no live instance")
 // writeOne writes the wanted state of a record. If this would disable the last live colour, the
 // record stays enabled, and writeOne returns errHeld. alone means that the other colour is known to
 // have no live instance.
-func (n *Naming) writeOne(r *record, look *looker, alone bool) error {
+func (n *Naming) writeOne(r *record, reader *registryReader, alone bool) error {
 	n.mu.Lock()
 	want := n.wanted()
 	disables, confirmed := !want.Enabled && r.visible, r.confirmed
 	n.mu.Unlock()
 	if disables && !alone {
-		lives, err := n.otherLives(look, r)
+		lives, err := n.otherLives(reader, r)
 		if err != nil {
 			return fmt.Errorf("look before disabling: %w", err)
 		}
@@ -222,7 +222,7 @@ func (n *Naming) letGo() {
 // otherLives reports whether the registry shows a live instance of the other colour of this
 // service. It checks all names under which this process registers, because an interface that only
 // the new code offers never has instances of the other colour.
-func (n *Naming) otherLives(look *looker, r *record) (bool, error) {
+func (n *Naming) otherLives(reader *registryReader, r *record) (bool, error) {
 	n.mu.Lock()
 	records := []*record{r}
 	for _, other := range n.records {
@@ -232,7 +232,7 @@ func (n *Naming) otherLives(look *looker, r *record) (bool, error) {
 	}
 	n.mu.Unlock()
 	for _, r := range records {
-		list, err := look.list(r)
+		list, err := reader.list(r)
 		if err != nil {
 			return false, err
 		}
@@ -252,7 +252,7 @@ func (n *Naming) isOther(i model.Instance) bool {
 
 // checkAssumed enables a process that has never read any rules, if the other colour has no live
 // instance.
-func (n *Naming) checkAssumed(look *looker) {
+func (n *Naming) checkAssumed(reader *registryReader) {
 	n.mu.Lock()
 	var one *record
 	for _, r := range n.records {
@@ -263,7 +263,7 @@ func (n *Naming) checkAssumed(look *looker) {
 	if settled || one == nil || n.client.Rules().Origin() != sdk.Assumed {
 		return
 	}
-	lives, err := n.otherLives(look, one)
+	lives, err := n.otherLives(reader, one)
 	n.mu.Lock()
 	n.assumeOK = err == nil && !lives
 	stays := !n.assumeOK
@@ -275,20 +275,20 @@ func (n *Naming) checkAssumed(look *looker) {
 
 // reconcile compares the records with those that the registry shows to callers. It repairs each
 // difference with one write. A difference that remains was made by another client.
-func (n *Naming) reconcile(look *looker) {
+func (n *Naming) reconcile(reader *registryReader) {
 	n.poke()
 	want := n.wanted()
 	n.mu.Lock()
 	var settled []*record
 	for _, r := range n.records {
 		r.compared = false
-		if r.confirmed && r.sent == want && want.Governed && time.Since(r.at) >= settleTime {
+		if r.confirmed && r.sent == want && want.Governed && time.Since(r.at) >= visibleAfter {
 			settled = append(settled, r)
 		}
 	}
 	n.mu.Unlock()
 	for _, r := range settled {
-		shown, err := look.list(r)
+		shown, err := reader.list(r)
 		if err != nil {
 			continue
 		}
@@ -298,12 +298,12 @@ func (n *Naming) reconcile(look *looker) {
 				found = drift(want, sent, shown)
 			}
 		}
-		n.judge(r, want, found)
-		n.forgetOldEdits(look, r, want)
+		n.evaluate(r, want, found)
+		n.forgetOldEdits(reader, r, want)
 	}
 }
 
-func (n *Naming) judge(r *record, want State, found string) {
+func (n *Naming) evaluate(r *record, want State, found string) {
 	n.mu.Lock()
 	if r.sent != want {
 		n.mu.Unlock()
@@ -357,17 +357,19 @@ func drift(want State, sent vo.RegisterInstanceParam, shown []model.Instance) st
 	return ""
 }
 
-// looker reads the registry, through a [Reader] if one is configured.
-type looker struct {
+// registryReader reads the registry, through a [Reader] if one is configured.
+type registryReader struct {
 	open     func() (Reader, error)
 	fallback naming_client.INamingClient
 	own      Reader
 }
 
 // list returns the enabled instances of the record's service.
-func (l *looker) list(r *record) ([]model.Instance, error) { return l.instances(r.group, r.service) }
+func (l *registryReader) list(r *record) ([]model.Instance, error) {
+	return l.instances(r.group, r.service)
+}
 
-func (l *looker) instances(group, service string) ([]model.Instance, error) {
+func (l *registryReader) instances(group, service string) ([]model.Instance, error) {
 	if l.own == nil && l.open != nil {
 		own, err := l.open()
 		if err != nil {
@@ -392,7 +394,7 @@ func isRefused(client naming_client.INamingClient, group, service string) bool {
 	return err == nil && s.Name == ""
 }
 
-func (l *looker) close() {
+func (l *registryReader) close() {
 	if l.own != nil {
 		l.own.Close()
 		l.own = nil

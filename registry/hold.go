@@ -51,9 +51,9 @@ func (n *Naming) feelPulse() {
 // returns nil unless there was an outage recently.
 func (n *Naming) lost(before, list []model.Instance) []model.Instance {
 	n.mu.Lock()
-	lately := !n.away.IsZero() && time.Since(n.away) < outageEcho
+	recently := !n.away.IsZero() && time.Since(n.away) < outageEcho
 	n.mu.Unlock()
-	if !lately {
+	if !recently {
 		return nil
 	}
 	return lostColors(n.client.Rules(), before, list)

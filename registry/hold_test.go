@@ -91,7 +91,7 @@ func TestColorIsHeldAfterAnOutage(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
 				inner := &silent{fake: b.fake}
-				began, told := time.Now(), []string{}
+				began, reported := time.Now(), []string{}
 				n := &Naming{INamingClient: inner, client: b.client, cfg: config{probe: func(i model.Instance) bool {
 					since, dies := c.dead[i.Port]
 					return !dies || time.Since(began) < since
@@ -100,7 +100,7 @@ func TestColorIsHeldAfterAnOutage(t *testing.T) {
 					n.away = began.Add(-c.outage)
 				}
 				param := &vo.SubscribeParam{ServiceName: service, SubscribeCallback: func(list []model.Instance, _ error) {
-					told = append(told, fmt.Sprintf("%v:%v", time.Since(began), ports(list)))
+					reported = append(reported, fmt.Sprintf("%v:%v", time.Since(began), ports(list)))
 				}}
 				if err := n.Subscribe(param); err != nil {
 					t.Fatal(err)
@@ -110,7 +110,7 @@ func TestColorIsHeldAfterAnOutage(t *testing.T) {
 					inner.pushed(p.list, nil)
 				}
 				b.after(time.Minute)
-				if got := fmt.Sprint(told); got != c.want {
+				if got := fmt.Sprint(reported); got != c.want {
 					t.Errorf("told %s\nwant %s", got, c.want)
 				}
 			})

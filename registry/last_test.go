@@ -10,9 +10,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// TestWhatCountsAsTheOtherColor drains a process that offers two interfaces: one that only its own
+// TestInstancesOfTheOtherColor drains a process that offers two interfaces: one that only its own
 // colour has, and one that both colours have.
-func TestWhatCountsAsTheOtherColor(t *testing.T) {
+func TestInstancesOfTheOtherColor(t *testing.T) {
 	const fresh = "providers:x.New::"
 	of := func(name string) []model.Instance {
 		list := green()

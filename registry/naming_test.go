@@ -311,7 +311,7 @@ func TestLostWriteIsNoticedSoon(t *testing.T) {
 			p.Enable = true
 			f.records[service] = []vo.RegisterInstanceParam{p}
 		})
-		b.after(2*settleTime + jitter)
+		b.after(2*visibleAfter + jitter)
 		b.want(false, 1, "0")
 	})
 }

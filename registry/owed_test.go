@@ -9,13 +9,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// errSaid is the error of a server that refuses the record.
-var errSaid = errors.New("no permission")
+// errServerRefused is the error of a server that refuses the record.
+var errServerRefused = errors.New("no permission")
 
 func (f *fake) ServerHealthy() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.fail == nil || errors.Is(f.fail, errSaid)
+	return f.fail == nil || errors.Is(f.fail, errServerRefused)
 }
 
 func TestUnreachableServerIsOwedTheRecord(t *testing.T) {
@@ -48,9 +48,9 @@ func TestUnreachableServerIsOwedTheRecord(t *testing.T) {
 
 func TestServersNoIsAnError(t *testing.T) {
 	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
-		b.fake.set(func(f *fake) { f.fail = errSaid })
-		if ok, err := b.naming.RegisterInstance(param()); ok || !errors.Is(err, errSaid) {
-			t.Errorf("got %t, %v; want %v", ok, err, errSaid)
+		b.fake.set(func(f *fake) { f.fail = errServerRefused })
+		if ok, err := b.naming.RegisterInstance(param()); ok || !errors.Is(err, errServerRefused) {
+			t.Errorf("got %t, %v; want %v", ok, err, errServerRefused)
 		}
 		b.fake.set(func(f *fake) { f.fail = nil })
 	})
@@ -66,7 +66,7 @@ func TestRetryPauseEndsEarly(t *testing.T) {
 		after func(*bench)
 	}{
 		"Nacos is back": {errors.New("connection refused"), func(*bench) {}},
-		"rules are new": {errSaid, func(b *bench) {
+		"rules are new": {errServerRefused, func(b *bench) {
 			b.publish(split(2, 8, sdk.Consuming, sdk.Full))
 			b.publish(split(1, 2, sdk.Full, sdk.Full))
 		}},

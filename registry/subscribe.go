@@ -95,10 +95,10 @@ type subscriber struct {
 	lost  func(before, list []model.Instance) []model.Instance
 	probe func(model.Instance) bool
 
-	mu      sync.Mutex // held while deliver runs
-	deliver func([]model.Instance, error)
-	told    []model.Instance // the last list including held instances; deliver gets a copy
-	empty   *time.Timer      // delivers an empty list when it expires; nil: there are instances
+	mu        sync.Mutex // held while deliver runs
+	deliver   func([]model.Instance, error)
+	delivered []model.Instance // the last list including held instances; deliver gets a copy
+	empty     *time.Timer      // delivers an empty list when it expires; nil: there are instances
 
 	pushed []model.Instance // the last list without held instances
 	known  []string         // its digest
@@ -122,7 +122,7 @@ func (s *subscriber) last() (pushes int, known []string) {
 
 // hand delivers a list, immediately or later. The caller must hold s.mu.
 func (s *subscriber) hand(list []model.Instance, err error) {
-	if len(list) == 0 && err == nil && len(s.told) > 0 {
+	if len(list) == 0 && err == nil && len(s.delivered) > 0 {
 		if s.empty == nil {
 			s.empty = time.AfterFunc(emptyHold, s.expire)
 		}
@@ -139,25 +139,25 @@ func (s *subscriber) hand(list []model.Instance, err error) {
 	s.pushes++
 	list = slices.Clone(list)
 	wasHolding := len(s.held) > 0
-	s.pushed, s.known, s.held = list, digest(list), s.lost(s.told, list)
+	s.pushed, s.known, s.held = list, digest(list), s.lost(s.delivered, list)
 	if len(s.held) > 0 {
 		if !wasHolding {
 			s.until = time.Now().Add(colorHold)
 		}
-		s.look(s.pushes, s.held)
+		s.probeHeld(s.pushes, s.held)
 	}
-	s.tell()
+	s.deliverList()
 }
 
-// tell delivers the last list together with the held instances. The caller must hold s.mu.
-func (s *subscriber) tell() {
-	s.told = slices.Concat(s.pushed, s.held)
-	s.deliver(owned(s.told), nil)
+// deliverList delivers the last list together with the held instances. The caller must hold s.mu.
+func (s *subscriber) deliverList() {
+	s.delivered = slices.Concat(s.pushed, s.held)
+	s.deliver(owned(s.delivered), nil)
 }
 
-// look checks in the background which of the held instances accept connections, and delivers a new
+// probeHeld checks in the background which of the held instances accept connections, and delivers a new
 // list if some do not. push is the number of the list in which they are missing.
-func (s *subscriber) look(push int, held []model.Instance) {
+func (s *subscriber) probeHeld(push int, held []model.Instance) {
 	go func() {
 		alive := answering(held, s.probe)
 		s.mu.Lock()
@@ -169,11 +169,11 @@ func (s *subscriber) look(push int, held []model.Instance) {
 			alive = nil
 		}
 		if len(alive) > 0 {
-			time.AfterFunc(probePause, func() { s.look(push, alive) })
+			time.AfterFunc(probePause, func() { s.probeHeld(push, alive) })
 		}
 		if len(alive) < len(held) {
 			s.held = alive
-			s.tell()
+			s.deliverList()
 		}
 	}()
 }
@@ -184,7 +184,7 @@ func (s *subscriber) expire() {
 	if s.empty == nil {
 		return // instances have arrived while this call waited for the lock
 	}
-	s.empty, s.told, s.pushed, s.known, s.held = nil, nil, nil, nil, nil
+	s.empty, s.delivered, s.pushed, s.known, s.held = nil, nil, nil, nil, nil
 	s.pushes++
 	s.deliver(nil, nil)
 }

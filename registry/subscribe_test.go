@@ -33,7 +33,7 @@ func ports(list []model.Instance) (out []uint64) {
 	return out
 }
 
-func TestSubscriberIsToldWhatCameBeforeIt(t *testing.T) {
+func TestSubscriberGetsEarlierList(t *testing.T) {
 	inner := &silent{fake: newFake()}
 	inner.others[service] = []model.Instance{{Port: 1}, {Port: 2}}
 	n := &Naming{INamingClient: inner}
@@ -125,10 +125,10 @@ func TestSubscribeFails(t *testing.T) {
 	inner := &silent{fake: newFake(), err: errors.New("no connection")}
 	inner.others[service] = []model.Instance{{Port: 1}}
 	n := &Naming{INamingClient: inner}
-	told := 0
-	param := &vo.SubscribeParam{ServiceName: service, SubscribeCallback: func([]model.Instance, error) { told++ }}
-	if err := n.Subscribe(param); !errors.Is(err, inner.err) || told != 0 {
-		t.Errorf("Subscribe = %v, told %d times; want %v and nothing", err, told, inner.err)
+	reported := 0
+	param := &vo.SubscribeParam{ServiceName: service, SubscribeCallback: func([]model.Instance, error) { reported++ }}
+	if err := n.Subscribe(param); !errors.Is(err, inner.err) || reported != 0 {
+		t.Errorf("Subscribe = %v, told %d times; want %v and nothing", err, reported, inner.err)
 	}
 	if err := n.Subscribe(nil); !errors.Is(err, inner.err) {
 		t.Errorf("Subscribe(nil) = %v, want what the client says", err)

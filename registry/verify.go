@@ -30,11 +30,11 @@ type subscription struct {
 	param *vo.SubscribeParam
 
 	// guarded by subscriptions.mu
-	due     time.Time // time of the next comparison
-	looks   int       // comparisons without a difference
-	same    time.Time // time of the last comparison without a difference
-	doubt   bool      // the last comparison found a difference, which may be due to a push in transit
-	repairs int       // in a row
+	due         time.Time // time of the next comparison
+	cleanChecks int       // comparisons without a difference
+	same        time.Time // time of the last comparison without a difference
+	doubt       bool      // the last comparison found a difference, which may be due to a push in transit
+	repairs     int       // in a row
 }
 
 // subscriptions holds the subscriptions of a process.
@@ -66,7 +66,7 @@ func (s *subscriptions) hurry() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, sub := range s.live {
-		sub.due, sub.looks, sub.repairs = soon(), 0, 0
+		sub.due, sub.cleanChecks, sub.repairs = soon(), 0, 0
 	}
 	s.poke()
 }
@@ -116,9 +116,9 @@ func (s *subscriptions) found(sub *subscription, differs bool) (repair bool) {
 	switch {
 	case !differs:
 		sub.doubt, sub.repairs = false, 0
-		sub.looks++
+		sub.cleanChecks++
 		sub.due = time.Now().Add(verifyIdly + sdk.RandomDelay(verifyIdly))
-		if sub.looks == 1 {
+		if sub.cleanChecks == 1 {
 			sub.due = time.Now().Add(verifyAgain + sdk.RandomDelay(verifyAgain))
 		}
 	case !sub.doubt:
@@ -127,7 +127,7 @@ func (s *subscriptions) found(sub *subscription, differs bool) (repair bool) {
 	default:
 		sub.doubt = false
 		sub.repairs++
-		sub.due = soon().Add(min(settleTime<<min(sub.repairs-1, 10), verifyIdly))
+		sub.due = soon().Add(min(visibleAfter<<min(sub.repairs-1, 10), verifyIdly))
 		repair = true
 	}
 	return repair
@@ -168,20 +168,20 @@ func (s *subscriptions) later(sub *subscription, at time.Time) {
 	sub.due = at
 }
 
-func soon() time.Time { return time.Now().Add(settleTime + sdk.RandomDelay(settleTime)) }
+func soon() time.Time { return time.Now().Add(visibleAfter + sdk.RandomDelay(visibleAfter)) }
 
 // verify runs the comparisons that are due until ctx ends. It closes its connection while none is
 // due for a longer time.
 func (n *Naming) verify(ctx context.Context) {
-	look := &looker{open: n.cfg.reader}
-	defer look.close()
+	reader := &registryReader{open: n.cfg.reader}
+	defer reader.close()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
 		due, wait := n.subs.next()
 		if len(due) == 0 {
 			if wait > verifyAgain {
-				look.close()
+				reader.close()
 			}
 			timer.Reset(wait)
 			select {
@@ -196,7 +196,7 @@ func (n *Naming) verify(ctx context.Context) {
 			if ctx.Err() != nil {
 				return
 			}
-			n.verifyOne(look, sub)
+			n.verifyOne(reader, sub)
 		}
 	}
 }
@@ -204,10 +204,10 @@ func (n *Naming) verify(ctx context.Context) {
 // verifyOne compares one subscription with the registry. It renews the subscription after two
 // differences in a row without a push in between. It ignores an empty list from the registry,
 // because a server that has just started has no instances yet.
-func (n *Naming) verifyOne(look *looker, sub *subscription) {
+func (n *Naming) verifyOne(reader *registryReader, sub *subscription) {
 	began := time.Now()
-	pushes, told := sub.last()
-	shown, err := look.instances(sub.param.GroupName, sub.param.ServiceName)
+	pushes, reported := sub.last()
+	shown, err := reader.instances(sub.param.GroupName, sub.param.ServiceName)
 	if err != nil {
 		n.subs.later(sub, time.Now().Add(verifyAgain))
 		return
@@ -217,12 +217,12 @@ func (n *Naming) verifyOne(look *looker, sub *subscription) {
 		return
 	}
 	shown = ofClusters(shown, sub.param.Clusters)
-	differs := !slices.Equal(digest(shown), told)
+	differs := !slices.Equal(digest(shown), reported)
 	if !differs {
 		n.subs.agrees(sub, began)
 	}
 	if n.subs.found(sub, len(shown) > 0 && differs) {
-		n.log.Warn("bluegreen: a push of the registry got lost, subscribing again", "service", sub.param.ServiceName, "shown", len(shown), "known", len(told))
+		n.log.Warn("bluegreen: a push of the registry got lost, subscribing again", "service", sub.param.ServiceName, "shown", len(shown), "known", len(reported))
 		n.resubscribe(n.subs.of(sub))
 	}
 }

@@ -99,21 +99,21 @@ func (f *forgetful) counts() (begun, reads int) {
 	return f.begun, f.reads
 }
 
-// told contains the last list that a framework received.
-type told struct {
+// receivedList contains the last list that a framework received.
+type receivedList struct {
 	mu    sync.Mutex
 	ports []uint64
 	param *vo.SubscribeParam
 }
 
-func (h *told) last() []uint64 {
+func (h *receivedList) last() []uint64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.ports
 }
 
 // verified runs a test with two subscribers of a service with one instance.
-func verified(t *testing.T, test func(f *forgetful, n *Naming, a, b *told)) {
+func verified(t *testing.T, test func(f *forgetful, n *Naming, a, b *receivedList)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		source, err := sdk.NewMemorySource()
@@ -127,7 +127,7 @@ func verified(t *testing.T, test func(f *forgetful, n *Naming, a, b *told)) {
 		f := &forgetful{fake: newFake(), pushes: map[*vo.SubscribeParam]func([]model.Instance, error){}, healthy: true}
 		f.change(false, 1)
 		n := Decorate(f, client, WithReader(func() (Reader, error) { return f, nil }))
-		var hears [2]told
+		var hears [2]receivedList
 		for i := range hears {
 			h := &hears[i]
 			h.param = &vo.SubscribeParam{ServiceName: service, SubscribeCallback: func(list []model.Instance, _ error) {
@@ -156,10 +156,10 @@ func in(d time.Duration) {
 }
 
 func TestLostPushIsMadeUpFor(t *testing.T) {
-	verified(t, func(f *forgetful, _ *Naming, a, b *told) {
+	verified(t, func(f *forgetful, _ *Naming, a, b *receivedList) {
 		f.change(false, 1, 2)
-		in(4 * settleTime)
-		for _, h := range []*told{a, b} {
+		in(4 * visibleAfter)
+		for _, h := range []*receivedList{a, b} {
 			if got, want := h.last(), []uint64{1, 2}; !slices.Equal(got, want) {
 				t.Errorf("told %v, want %v", got, want)
 			}
@@ -167,8 +167,8 @@ func TestLostPushIsMadeUpFor(t *testing.T) {
 	})
 }
 
-func TestSubscriptionsAreLookedAtRarely(t *testing.T) {
-	verified(t, func(f *forgetful, _ *Naming, a, _ *told) {
+func TestSubscriptionsAreCheckedRarely(t *testing.T) {
+	verified(t, func(f *forgetful, _ *Naming, a, _ *receivedList) {
 		in(time.Hour)
 		begun, reads := f.counts()
 		if begun != 2 || reads < 2*(2+6) || reads > 2*(2+12) {
@@ -181,8 +181,8 @@ func TestSubscriptionsAreLookedAtRarely(t *testing.T) {
 }
 
 func TestSubscriptionToOneClusterIsComparedWithThatCluster(t *testing.T) {
-	verified(t, func(f *forgetful, n *Naming, a, b *told) {
-		for _, h := range []*told{a, b} {
+	verified(t, func(f *forgetful, n *Naming, a, b *receivedList) {
+		for _, h := range []*receivedList{a, b} {
 			if err := n.Unsubscribe(h.param); err != nil {
 				t.Fatal(err)
 			}
@@ -204,9 +204,9 @@ func TestSubscriptionToOneClusterIsComparedWithThatCluster(t *testing.T) {
 	})
 }
 
-func TestPushUnderWayIsWaitedFor(t *testing.T) {
-	verified(t, func(f *forgetful, _ *Naming, a, _ *told) {
-		in(2 * settleTime) // the first comparison is over
+func TestPushInFlightIsAwaited(t *testing.T) {
+	verified(t, func(f *forgetful, _ *Naming, a, _ *receivedList) {
+		in(2 * visibleAfter) // the first comparison is over
 		in(4 * verifyAgain)
 		f.change(false, 1, 2)
 		for range 700 { // until a comparison has found the difference once
@@ -230,7 +230,7 @@ func TestPushUnderWayIsWaitedFor(t *testing.T) {
 // If a registry permanently shows different lists to readers and subscribers, the process does not
 // renew its subscriptions all the time.
 func TestRepairsBecomeRare(t *testing.T) {
-	verified(t, func(f *forgetful, _ *Naming, _, _ *told) {
+	verified(t, func(f *forgetful, _ *Naming, _, _ *receivedList) {
 		f.mu.Lock()
 		f.stuck = true
 		f.mu.Unlock()
@@ -257,7 +257,7 @@ func TestNotBelieved(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			verified(t, func(f *forgetful, _ *Naming, a, _ *told) {
+			verified(t, func(f *forgetful, _ *Naming, a, _ *receivedList) {
 				tt.change(f)
 				in(20 * time.Minute)
 				if got := a.last(); !slices.Equal(got, []uint64{1}) {
@@ -272,8 +272,8 @@ func TestNotBelieved(t *testing.T) {
 }
 
 func TestUnsubscribedIsLeftAlone(t *testing.T) {
-	verified(t, func(f *forgetful, n *Naming, a, b *told) {
-		for _, h := range []*told{a, b} {
+	verified(t, func(f *forgetful, n *Naming, a, b *receivedList) {
+		for _, h := range []*receivedList{a, b} {
 			if err := n.Unsubscribe(h.param); err != nil {
 				t.Fatal(err)
 			}
@@ -286,8 +286,8 @@ func TestUnsubscribedIsLeftAlone(t *testing.T) {
 	})
 }
 
-func TestOutageIsFollowedByALook(t *testing.T) {
-	verified(t, func(f *forgetful, _ *Naming, a, _ *told) {
+func TestOutageIsFollowedByACheck(t *testing.T) {
+	verified(t, func(f *forgetful, _ *Naming, a, _ *receivedList) {
 		in(time.Hour)
 		f.change(false, 1, 2)
 		f.mu.Lock()
@@ -297,7 +297,7 @@ func TestOutageIsFollowedByALook(t *testing.T) {
 		f.mu.Lock()
 		f.healthy = true
 		f.mu.Unlock()
-		in(5 * settleTime)
+		in(5 * visibleAfter)
 		if got := a.last(); !slices.Equal(got, []uint64{1, 2}) {
 			t.Errorf("told %v", got)
 		}
@@ -306,7 +306,7 @@ func TestOutageIsFollowedByALook(t *testing.T) {
 
 // Compared reports without delay whether the lists of the subscribers are complete.
 func TestComparedWithTheRegistry(t *testing.T) {
-	verified(t, func(f *forgetful, n *Naming, _, _ *told) {
+	verified(t, func(f *forgetful, n *Naming, _, _ *receivedList) {
 		in(time.Hour)
 		asked := time.Now()
 		check := func(what string, since time.Time, wantSame, wantOpen int) {
@@ -319,9 +319,9 @@ func TestComparedWithTheRegistry(t *testing.T) {
 		check("an hour ago", asked.Add(-time.Hour), 2, 0)
 		f.change(false, 1, 2) // without a push
 		check("now", asked, 0, 2)
-		in(2*settleTime + time.Second)
+		in(2*visibleAfter + time.Second)
 		check("the registry has something else", asked, 0, 2)
-		in(6 * settleTime)
+		in(6 * visibleAfter)
 		check("made up for", asked, 2, 0)
 		if same, open := n.Compared(asked, func(string) bool { return false }); same+open != 0 {
 			t.Errorf("%d and %d of no service", same, open)

@@ -42,7 +42,7 @@ func (n *Naming) delayLimit() time.Duration {
 
 // joinWeights makes this process set its weights if another process of its service has weights and
 // this one has none. It ignores disabled records.
-func (n *Naming) joinWeights(look *looker) {
+func (n *Naming) joinWeights(reader *registryReader) {
 	n.mu.Lock()
 	var own []*record
 	if want := n.wanted(); want.Enabled && want.Governed && !want.weighs() {
@@ -55,7 +55,7 @@ func (n *Naming) joinWeights(look *looker) {
 	}
 	n.mu.Unlock()
 	for _, r := range own {
-		list, err := look.list(r)
+		list, err := reader.list(r)
 		if err != nil {
 			continue // reconcile repeats the comparison later
 		}

@@ -131,7 +131,7 @@ func TestBalancerForgetsGroups(t *testing.T) {
 	}
 }
 
-func TestBalancerKnowsWhoWarmsUp(t *testing.T) {
+func TestBalancerKnowsWarmUp(t *testing.T) {
 	now := time.Now()
 	for _, c := range []struct {
 		name   string
@@ -157,7 +157,7 @@ func TestBalancerKnowsWhoWarmsUp(t *testing.T) {
 	}
 }
 
-func TestCallsUnderWayCount(t *testing.T) {
+func TestCallsInFlightCount(t *testing.T) {
 	p := newPath(t, sdk.Identity{Service: "gateway"})
 	list := weighted(100, 100)
 	first, _ := list[0].(*instance)

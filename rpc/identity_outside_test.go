@@ -98,19 +98,19 @@ func (w *testRegistry) operator() (s *store.Store, warnings func() string) {
 		_ = n.Close(ctx)
 	})
 	var mu sync.Mutex
-	var told []string
+	var reported []string
 	s = store.New(n, store.WithPoll(50*time.Millisecond), store.WithSettle(300*time.Millisecond), store.WithQuiet(300*time.Millisecond),
 		store.WithTimeout(time.Minute), store.WithObserver(func(e store.Event) {
 			mu.Lock()
 			defer mu.Unlock()
 			if warned, ok := e.(store.Warned); ok {
-				told = append(told, warned.String())
+				reported = append(reported, warned.String())
 			}
 		}))
 	return s, func() string {
 		mu.Lock()
 		defer mu.Unlock()
-		return strings.Join(told, "\n")
+		return strings.Join(reported, "\n")
 	}
 }
 

@@ -36,7 +36,7 @@ func TestLanes(t *testing.T) {
 			tester, gateway := in("gateway", "x.payment"), w.start("gateway", "", "x.payment", "x.order")
 			plain := w.config("gateway", "", "x.order")
 			plain.Plain = true
-			stranger := w.launch(plain)
+			outsider := w.launch(plain)
 			w.converged(1, tester, gateway)
 
 			eventually.True(t, "requests of the lane come to its order", func() bool {
@@ -66,7 +66,7 @@ func TestLanes(t *testing.T) {
 				}
 			}
 			leaked := 0
-			for tree, n := range stranger.Call("x.order", "", 200, 4).Replies {
+			for tree, n := range outsider.Call("x.order", "", 200, 4).Replies {
 				if strings.Contains(tree, "f-1") {
 					leaked += n
 				}

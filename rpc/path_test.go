@@ -197,7 +197,7 @@ func TestAttachmentsStandInForALostContext(t *testing.T) {
 	}
 }
 
-func TestRefusalNamesWhatIsMissing(t *testing.T) {
+func TestRefusalNamesMissingPart(t *testing.T) {
 	p := newPath(t, sdk.Identity{Service: "gateway"}, checkout(sdk.Fail))
 	client := p.tracer.Client()
 	for deadline := time.Now().Add(time.Minute); !client.Converged("checkout"); runtime.Gosched() {

@@ -26,10 +26,10 @@ type routers struct {
 	byURL      map[*common.URL]*colorRouter // the same routers, by the registry's URL for one reference
 	made       map[*common.URL]*colorRouter // those of directories with a fixed list, until adopt connects them
 
-	chains   map[*common.URL]map[string]router.PriorityRouter // all routers by name, for registry directories; nil: the cluster exists already
-	tags     tagRules
-	balancer balancer
-	looking  atomic.Bool // a recheck of the parts is scheduled
+	chains         map[*common.URL]map[string]router.PriorityRouter // all routers by name, for registry directories; nil: the cluster exists already
+	tags           tagRules
+	balancer       balancer
+	recheckPending atomic.Bool // a recheck of the parts is scheduled
 }
 
 func newRouters(tracer *tracing.Tracer) *routers {
@@ -131,7 +131,7 @@ func (r *colorRouter) Notify(invokers []base.Invoker) {
 		}
 	}
 	r.tagged.Store(r.owner.tags.ruledFor(invokers))
-	r.settle()
+	r.updateUniform()
 	if up := r.above.Load(); up != nil {
 		up.refresh()
 	}

@@ -57,13 +57,13 @@ type uniform struct {
 // meet stores the consumer URL that dubbo-go routes with.
 func (r *colorRouter) meet(consumer *common.URL) {
 	if consumer != nil && r.consumer.Load() == nil && r.consumer.CompareAndSwap(nil, consumer) {
-		r.settle()
+		r.updateUniform()
 	}
 }
 
-// settle determines whether the router's list is uniform. It is not uniform if it contains
+// updateUniform determines whether the router's list is uniform. It is not uniform if it contains
 // instances of other services, groups or versions, or instances with a tag.
-func (r *colorRouter) settle() {
+func (r *colorRouter) updateUniform() {
 	r.settling.Lock()
 	defer r.settling.Unlock()
 	r.uniform.Store(nil)

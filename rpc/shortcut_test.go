@@ -59,7 +59,7 @@ func TestShortcutOnlyWhereTheChainAddsNothing(t *testing.T) {
 			p, consumer, inv, dir := newPath(t, sdk.Identity{Service: "gateway"}), common.NewURLWithOptions(), newInvocation(), &chained{}
 			s := &shortcut{Directory: dir, own: p.router}
 			c.change(p, consumer, inv, s)
-			p.router.settle()
+			p.router.updateUniform()
 			s.List(newInvocation()) // dubbo-go provides the consumer's URL in the first call
 			if dir.asked != 1 {
 				t.Fatal("the chain was not asked before the consumer's URL was known")

@@ -192,5 +192,5 @@ func (c *Channel) validateZero(v *validator) {
 	v.check(c.Zero.Color != Neutral, "zero.color", "must be blue or green")
 	v.check(c.Zero.By != "", "zero.by", "is missing: name the author")
 	share := c.Share.Of(c.Zero.Color)
-	v.check(share == 0 || c.Zero.Color == Neutral, "share."+c.Zero.Color.String(), "%d, but %s; a person has to lift it first", share, c.Zero)
+	v.check(share == 0 || c.Zero.Color == Neutral, "share."+c.Zero.Color.String(), "%d, but %s; an operator must lift it first", share, c.Zero)
 }

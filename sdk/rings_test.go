@@ -76,7 +76,7 @@ func TestRingsAreRefused(t *testing.T) {
 		"no key":       {func(c *Channel) { c.Key = "" }, "key: invalid document: is missing"},
 		"not required": {func(c *Channel) { c.Requires = nil }, `requires: invalid document: the document must require "rings"`},
 		"same name":    {func(c *Channel) { c.Rings[1].Name = "G0" }, `rings[1].name: invalid document: "G0" stands twice`},
-		"zero":         {func(c *Channel) { c.Zero = &Zero{Color: Blue, By: "ann", Why: "errors"} }, "share.blue: invalid document: 20, but blue is kept at zero since 0001-01-01T00:00:00Z by ann: errors; a person has to lift it first"},
+		"zero":         {func(c *Channel) { c.Zero = &Zero{Color: Blue, By: "ann", Why: "errors"} }, "share.blue: invalid document: 20, but blue is kept at zero since 0001-01-01T00:00:00Z by ann: errors; an operator must lift it first"},
 	} {
 		ch := tenants(Blue, 20)
 		tt.edit(ch)

@@ -55,7 +55,7 @@ func appBaggage(t testing.TB, ctx context.Context, text string) context.Context 
 	return ctx
 }
 
-func TestMiddlewareDropsWhatComesFromOutside(t *testing.T) {
+func TestMiddlewareDropsUntrustedDecisions(t *testing.T) {
 	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
 	r := request("bluegreen", "#1~order:g:17", "Uberctx-Bluegreen", "#1~order:g:17",
 		"baggage", "a=1;p=2 , bluegreen=#1~order:g:17;x=y,b=%20", "baggage", "bluegreen = spoofed", "X-App", "kept")

@@ -18,7 +18,7 @@ func (deaf) Close(context.Context) error              { return nil }
 
 // A process at the root reports the number of requests decided by the share, and their duration.
 // Other processes report only the duration.
-func TestWhatAProcessCarries(t *testing.T) {
+func TestCarriedDecisions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source, err := sdk.NewMemorySource(active("shop", 25, "order"))
 		if err != nil {

@@ -161,7 +161,7 @@ func TestReceiveBringsTheBaggageUpToDate(t *testing.T) {
 	}
 }
 
-func TestReceiveWithoutActiveChannelKeepsWhatIsCarried(t *testing.T) {
+func TestReceiveWithoutActiveChannelKeepsDecisions(t *testing.T) {
 	tracer := newTracer(t, "order", sdk.Blue, idle("order", "order"))
 	const text = "#1~order:g:17~stock:b:3"
 	if _, trail := tracer.Receive(t.Context(), text, true); trail.Text() != text {

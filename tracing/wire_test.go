@@ -44,8 +44,8 @@ func trailCases(t *testing.T, folder string) []trailCase {
 	return cases
 }
 
-// say formats the result of Parse like the table.
-func say(seed sdk.Seed, hasSeed bool, ds []sdk.Decision, err error) trailCase {
+// formatResult formats the result of Parse like the table.
+func formatResult(seed sdk.Seed, hasSeed bool, ds []sdk.Decision, err error) trailCase {
 	c := trailCase{seed: "-", decisions: "-", err: "-"}
 	if err != nil {
 		for name, is := range map[string]error{
@@ -76,7 +76,7 @@ func TestWireTrails(t *testing.T) {
 		for _, want := range trailCases(t, folder) {
 			t.Run(folder+"/"+want.name, func(t *testing.T) {
 				seed, hasSeed, ds, err := tracing.Parse(want.text, nil)
-				got := say(seed, hasSeed, ds, err)
+				got := formatResult(seed, hasSeed, ds, err)
 				got.name, got.text = want.name, want.text
 				if got != want {
 					t.Errorf("got  %+v\nwant %+v", got, want)

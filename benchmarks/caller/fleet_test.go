@@ -25,35 +25,35 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// fleet is a registry in which every service immediately has instances. Their number is part of the
+// fakeRegistry is a registry in which every service immediately has instances. Their number is part of the
 // interface name. It replaces Nacos, which has no influence on calls between two changes.
-type fleet struct{ url *common.URL }
+type fakeRegistry struct{ url *common.URL }
 
 const fleetName = "fleet"
 
 // Register has no effect, because there are only callers.
-func (f *fleet) Register(*common.URL) error { return nil }
+func (f *fakeRegistry) Register(*common.URL) error { return nil }
 
 // UnRegister has no effect.
-func (f *fleet) UnRegister(*common.URL) error { return nil }
+func (f *fakeRegistry) UnRegister(*common.URL) error { return nil }
 
 // Subscribe has no effect, because the instances never change.
-func (f *fleet) Subscribe(*common.URL, dubboregistry.NotifyListener) error { return nil }
+func (f *fakeRegistry) Subscribe(*common.URL, dubboregistry.NotifyListener) error { return nil }
 
 // UnSubscribe has no effect.
-func (f *fleet) UnSubscribe(*common.URL, dubboregistry.NotifyListener) error { return nil }
+func (f *fakeRegistry) UnSubscribe(*common.URL, dubboregistry.NotifyListener) error { return nil }
 
 // GetURL returns the URL of the registry.
-func (f *fleet) GetURL() *common.URL { return f.url }
+func (f *fakeRegistry) GetURL() *common.URL { return f.url }
 
 // IsAvailable returns true.
-func (f *fleet) IsAvailable() bool { return true }
+func (f *fakeRegistry) IsAvailable() bool { return true }
 
 // Destroy has no effect.
-func (f *fleet) Destroy() {}
+func (f *fakeRegistry) Destroy() {}
 
 // LoadSubscribeInstances reports the instances.
-func (f *fleet) LoadSubscribeInstances(consumer *common.URL, l dubboregistry.NotifyListener) error {
+func (f *fakeRegistry) LoadSubscribeInstances(consumer *common.URL, l dubboregistry.NotifyListener) error {
 	iface := consumer.Service()
 	n, err := strconv.Atoi(iface[strings.LastIndex(iface, "N")+1:])
 	if err != nil {
@@ -143,7 +143,7 @@ const (
 func extend(port int) {
 	p := &shared{BaseProtocol: base.NewBaseProtocol(), port: strconv.Itoa(port), real: map[string]base.Invoker{}}
 	extension.SetProtocol(sharedName, func() base.Protocol { return p })
-	extension.SetRegistry(fleetName, func(url *common.URL) (dubboregistry.Registry, error) { return &fleet{url}, nil })
+	extension.SetRegistry(fleetName, func(url *common.URL) (dubboregistry.Registry, error) { return &fakeRegistry{url}, nil })
 	extension.SetProtocol(instantName, func() base.Protocol { return &instant{base.NewBaseProtocol()} })
 }
 

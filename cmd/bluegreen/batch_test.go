@@ -15,7 +15,7 @@ import (
 
 func TestBatchNext(t *testing.T) {
 	keep := filepath.Join(t.TempDir(), "last.json")
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")

@@ -28,7 +28,7 @@ type watched struct {
 
 // release runs a release to its end while three commands watch it: as lines, on a terminal and as
 // JSON.
-func (d *desk) release() (lines, screen, values watched) {
+func (d *testCLI) release() (lines, screen, values watched) {
 	d.t.Helper()
 	<-time.After(time.Minute)
 	d.must("channel create checkout --services order,payment")
@@ -74,7 +74,7 @@ func (d *desk) release() (lines, screen, values watched) {
 
 // A release can be watched in each format. Afterwards, get and history show it.
 func TestWatchRelease(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		lines, screen, values := d.release()
 		lines.isLines(t)
 		screen.isScreen(t)

@@ -19,18 +19,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// desk runs the commands of an operator against services in memory, on a fake clock.
-type desk struct {
+// testCLI runs the commands of an operator against services in memory, on a fake clock.
+type testCLI struct {
 	t       *testing.T
 	memory  *store.Memory
 	clients map[string]*sdk.Client
 	colors  map[string][]sdk.Color // live colours by service; nil: both
 }
 
-func atDesk(t *testing.T, f func(t *testing.T, d *desk)) {
+func atDesk(t *testing.T, f func(t *testing.T, d *testCLI)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		d := &desk{t: t, memory: store.NewMemory(), clients: map[string]*sdk.Client{}}
+		d := &testCLI{t: t, memory: store.NewMemory(), clients: map[string]*sdk.Client{}}
 		for i, who := range []sdk.Identity{
 			{Service: "order", Color: sdk.Blue}, {Service: "order", Color: sdk.Green},
 			{Service: "payment", Color: sdk.Blue}, {Service: "payment", Color: sdk.Green}, {Service: "gateway"},
@@ -54,11 +54,11 @@ func atDesk(t *testing.T, f func(t *testing.T, d *desk)) {
 	})
 }
 
-func (d *desk) connect(context.Context, Target) (*Connection, error) {
+func (d *testCLI) connect(context.Context, Target) (*Connection, error) {
 	return &Connection{Backend: d.memory, Instances: d.instances}, nil
 }
 
-func (d *desk) instances(_ context.Context, service string) ([]view.Instance, error) {
+func (d *testCLI) instances(_ context.Context, service string) ([]view.Instance, error) {
 	colors, ok := d.colors[service]
 	if !ok {
 		colors = sdk.Colors[:]
@@ -71,14 +71,14 @@ func (d *desk) instances(_ context.Context, service string) ([]view.Instance, er
 }
 
 // run runs a command line.
-func (d *desk) run(line string) (code int, stdout, stderr string) {
+func (d *testCLI) run(line string) (code int, stdout, stderr string) {
 	var out, errs bytes.Buffer
 	code = Run(d.t.Context(), Streams{Out: &out, Err: &errs, Connect: d.connect}, append(strings.Fields(line), "--by", "ann@desk"))
 	return code, out.String(), errs.String()
 }
 
 // must runs a command line that must succeed, and returns its output.
-func (d *desk) must(line string) string {
+func (d *testCLI) must(line string) string {
 	d.t.Helper()
 	code, stdout, stderr := d.run(line)
 	if code != exitOK {
@@ -88,7 +88,7 @@ func (d *desk) must(line string) string {
 }
 
 // fails runs a command line and checks its exit code and output.
-func (d *desk) fails(line string, want int, words ...string) {
+func (d *testCLI) fails(line string, want int, words ...string) {
 	d.t.Helper()
 	code, stdout, stderr := d.run(line)
 	if code != want {
@@ -103,7 +103,7 @@ func (d *desk) fails(line string, want int, words ...string) {
 
 // TestRelease executes the commands of the release in the documentation.
 func TestRelease(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		for _, line := range []string{
 			"channel create checkout --services order,payment", "lint", "get checkout",
@@ -141,7 +141,7 @@ func TestRelease(t *testing.T) {
 }
 
 func TestGolden(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		d.must("settings --jitter-max 0s")
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
@@ -189,7 +189,7 @@ func golden(t *testing.T, name, got string) {
 }
 
 func TestExitCodes(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("channel create billing --services payment")
@@ -227,7 +227,7 @@ func TestExitCodes(t *testing.T) {
 }
 
 func TestJSON(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")
@@ -267,7 +267,7 @@ func TestJSON(t *testing.T) {
 
 // explain returns the same decisions as the SDK, with the rules of a live caller.
 func TestExplain(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")
@@ -310,7 +310,7 @@ func TestExplain(t *testing.T) {
 }
 
 func TestWatch(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		ctx, cancel := context.WithCancel(t.Context())
@@ -334,7 +334,7 @@ func TestWatch(t *testing.T) {
 
 // wait --watch ends when the certificate is revoked.
 func TestWaitDrainedWatch(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")

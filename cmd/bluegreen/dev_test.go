@@ -103,9 +103,9 @@ func TestDevKeepsMessages(t *testing.T) {
 	}
 }
 
-// TestDevSaysWhatItCannotKeep checks the exit code if the folder of the file does not exist at the
+// TestDevReportsStorageErrors checks the exit code if the folder of the file does not exist at the
 // end.
-func TestDevSaysWhatItCannotKeep(t *testing.T) {
+func TestDevReportsStorageErrors(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "gone")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)

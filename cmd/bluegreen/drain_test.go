@@ -23,7 +23,7 @@ func (h hijackable) Hijack() (net.Conn, *bufio.ReadWriter, error) { return h.con
 // A colour is not drained while a handler serves a WebSocket or an event stream.
 func TestDrainWaitsForStreams(t *testing.T) {
 	for header, kind := range map[string]string{"Upgrade": "websocket", "Accept": "text/event-stream"} {
-		atDesk(t, func(t *testing.T, d *desk) {
+		atDesk(t, func(t *testing.T, d *testCLI) {
 			<-time.After(time.Minute)
 			d.must("channel create checkout --services order,payment")
 			d.must("activate checkout")

@@ -13,7 +13,7 @@ import (
 
 // A dry run shows every document that the command would write, but writes none.
 func TestDryRun(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		tests := []struct {
 			line string
@@ -64,7 +64,7 @@ func TestDryRun(t *testing.T) {
 }
 
 // documents returns the contents of the documents that the commands write.
-func (d *desk) documents() map[string]string {
+func (d *testCLI) documents() map[string]string {
 	d.t.Helper()
 	docs := map[string]string{}
 	for _, id := range []string{sdk.IndexDataID, sdk.ChannelDataID("checkout"), store.HistoryPrefix + "checkout", "bluegreen.release.checkout"} {
@@ -77,8 +77,8 @@ func (d *desk) documents() map[string]string {
 	return docs
 }
 
-func TestDryRunTells(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+func TestDryRunPrintsChanges(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		if out := d.must("apply --dry-run " + planFile(t, manualPlan)); !strings.Contains(out, "would write bluegreen.release.checkout") {
@@ -103,7 +103,7 @@ func TestDryRunTells(t *testing.T) {
 }
 
 // showsHistory checks the history of a completed release.
-func (d *desk) showsHistory() {
+func (d *testCLI) showsHistory() {
 	d.t.Helper()
 	out := d.must("history checkout")
 	for _, want := range []string{"release r1\n", "ann@desk", "promote", "deploy to blue by hand", "ready"} {

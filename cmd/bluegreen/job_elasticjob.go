@@ -148,7 +148,7 @@ func (a *app) drainElasticjob(ctx context.Context, f elasticjobFlags) (err error
 
 // printVerdicts prints the state of each job and colour when it changes.
 func (a *app) printVerdicts(ctx context.Context, status func() elasticjob.Status) error {
-	told := map[string]string{}
+	reported := map[string]string{}
 	every := time.NewTicker(time.Second)
 	defer every.Stop()
 	for {
@@ -163,10 +163,10 @@ func (a *app) printVerdicts(ctx context.Context, status func() elasticjob.Status
 			if found.Err != nil {
 				now += ": " + view.Line(found.Err)
 			}
-			if told[key] == now {
+			if reported[key] == now {
 				continue
 			}
-			told[key] = now
+			reported[key] = now
 			if a.machine() {
 				if err := a.value(s); err != nil {
 					return err
@@ -174,8 +174,8 @@ func (a *app) printVerdicts(ctx context.Context, status func() elasticjob.Status
 				continue
 			}
 			a.printf("%s\n", now)
-			if warnings := strings.Join(s.Warnings, "; "); told[s.Job] != warnings { // for both colours
-				told[s.Job] = warnings
+			if warnings := strings.Join(s.Warnings, "; "); reported[s.Job] != warnings { // for both colours
+				reported[s.Job] = warnings
 				a.printf("%s: warning: %s\n", s.Job, cmp.Or(warnings, "none any more"))
 			}
 		}

@@ -16,19 +16,19 @@ import (
 )
 
 func TestElasticjobUsage(t *testing.T) {
-	const zoo = "job elasticjob order --zookeeper 127.0.0.1:1 --zookeeper-namespace jobs "
-	atDesk(t, func(_ *testing.T, d *desk) {
+	const zookeeper = "job elasticjob order --zookeeper 127.0.0.1:1 --zookeeper-namespace jobs "
+	atDesk(t, func(_ *testing.T, d *testCLI) {
 		for line, want := range map[string]string{
 			"job elasticjob":                               "SERVICE is missing",
 			"job elasticjob order":                         "--zookeeper is missing",
 			"job elasticjob order --zookeeper 127.0.0.1:1": "--zookeeper-namespace is missing",
-			zoo:                                      "want --blue and --green",
-			zoo + "--blue 10.0.0":                    "want ip or CIDR",
-			zoo + "--blue 10.0.0.1:8080":             "want ip or CIDR",
-			zoo + "--blue 10.0.0.1 --green 10.0.0.1": "both blue and green",
-			zoo + "--blue 10.0.0.1 --zookeeper-auth me":             "want user:password",
-			zoo + "--blue 10.0.0.1 --zookeeper-auth @/no/such/file": "--zookeeper-auth",
-			zoo + "--blue 10.0.0.1 --job [":                         `--job "["`,
+			zookeeper:                                                     "want --blue and --green",
+			zookeeper + "--blue 10.0.0":                                   "want ip or CIDR",
+			zookeeper + "--blue 10.0.0.1:8080":                            "want ip or CIDR",
+			zookeeper + "--blue 10.0.0.1 --green 10.0.0.1":                "both blue and green",
+			zookeeper + "--blue 10.0.0.1 --zookeeper-auth me":             "want user:password",
+			zookeeper + "--blue 10.0.0.1 --zookeeper-auth @/no/such/file": "--zookeeper-auth",
+			zookeeper + "--blue 10.0.0.1 --job [":                         `--job "["`,
 		} {
 			d.fails(line, exitUsage, want)
 		}

@@ -30,7 +30,7 @@ func jobProcess(t *testing.T, addr string, id sdk.Identity, jobs map[string]int)
 			t.Errorf("close: %v", err)
 		}
 	})
-	run := func(context.Context, job.Item) error { return nil }
+	run := func(context.Context, job.Shard) error { return nil }
 	id.Service = "order"
 	tracer := tracing.New(processOf(t, addr, id))
 	for name, items := range jobs {
@@ -58,19 +58,19 @@ func TestJobsOverNacos(t *testing.T) { apart(t, testJobsOverNacos) }
 func testJobsOverNacos(t *testing.T) {
 	srv := devstack.RunT(t)
 	c := console{t, []string{"--nacos", srv.Addr()}}
-	says := c.says
-	says("job list", exitOK, "no process has a job\n")
-	says("lane set f-1 order", exitOK)
+	wantText := c.expect
+	wantText("job list", exitOK, "no process has a job\n")
+	wantText("lane set f-1 order", exitOK)
 	startHelper(t, "TestJobProcesses", srv.Addr())
 	c.comes("job list order", "the processes agree", has(exitOK, "blue 1, green 1, f-1 1", "/blue ×2", "/green ×2"))
-	says("job list stock", exitOK, "no process of stock has a job\n")
-	says("job list --namespace nowhere", exitOK, "no process has a job\n")
-	says("job status order settle --namespace nowhere", exitError, "there is no such job, and no other: are --namespace and --job-group right?")
-	says("job status order settle --job-group SHOP", exitError, "are --namespace and --job-group right?")
-	says("job status order bill", exitError, "those of order: settle")
-	says("job run order settle --dry-run", exitOK, "would write job.order.settle", "+ manual:")
-	says("job run order settle --wait --reason again", exitOK, "4 items have run\n")
-	out := says("job status order settle -o yaml", exitOK)
+	wantText("job list stock", exitOK, "no process of stock has a job\n")
+	wantText("job list --namespace nowhere", exitOK, "no process has a job\n")
+	wantText("job status order settle --namespace nowhere", exitError, "there is no such job, and no other: are --namespace and --job-group right?")
+	wantText("job status order settle --job-group SHOP", exitError, "are --namespace and --job-group right?")
+	wantText("job status order bill", exitError, "those of order: settle")
+	wantText("job run order settle --dry-run", exitOK, "would write job.order.settle", "+ manual:")
+	wantText("job run order settle --wait --reason again", exitOK, "4 items have run\n")
+	out := wantText("job status order settle -o yaml", exitOK)
 	var s struct {
 		Manual view.JobNote
 		Items  []view.JobItem
@@ -78,17 +78,17 @@ func testJobsOverNacos(t *testing.T) {
 	if err := yaml.Unmarshal([]byte(out), &s); err != nil || s.Manual.Reason != "again" || len(s.Items) != 4 || s.Items[0].State != view.ItemIdle || s.Items[0].Token == 0 {
 		t.Errorf("got %+v, %v", s, err)
 	}
-	says("job status order trial", exitOK, "only processes in lanes have the job: run it with bluegreen job run order trial --lane f-1")
+	wantText("job status order trial", exitOK, "only processes in lanes have the job: run it with bluegreen job run order trial --lane f-1")
 	for name, items := range map[string]string{"settle": "4", "trial": "2"} {
-		says("job run order "+name+" --lane f-1 --wait", exitOK, items+" items have run in lane f-1\n")
-		says("job status order "+name, exitOK, "In lane f-1:", "by ann@desk, served by lane f-1", "lane f-1  ", "when asked")
+		wantText("job run order "+name+" --lane f-1 --wait", exitOK, items+" items have run in lane f-1\n")
+		wantText("job status order "+name, exitOK, "In lane f-1:", "by ann@desk, served by lane f-1", "lane f-1  ", "when asked")
 	}
 	if err := srv.Publish(jobnacos.Group, job.ItemDataID("order", "settle", 1), "token: who knows\n"); err != nil {
 		t.Fatal(err)
 	}
-	says("job list", exitOK, "4, 1 UNREADABLE")
-	says("job status order settle", exitOK, "EDITED BY HAND", "who knows")
-	says("job hold order settle --reason ticket-7", exitOK, "on hold by ann@desk: ticket-7\n")
-	says("job run order settle --wait --timeout 1s -o json", exitHeld, `"exit": 3`, `"kind": "behind"`, "nothing starts: it is on hold")
-	says("job release order settle", exitOK, "released; it was on hold by ann@desk: ticket-7\n")
+	wantText("job list", exitOK, "4, 1 UNREADABLE")
+	wantText("job status order settle", exitOK, "EDITED BY HAND", "who knows")
+	wantText("job hold order settle --reason ticket-7", exitOK, "on hold by ann@desk: ticket-7\n")
+	wantText("job run order settle --wait --timeout 1s -o json", exitHeld, `"exit": 3`, `"kind": "behind"`, "nothing starts: it is on hold")
+	wantText("job release order settle", exitOK, "released; it was on hold by ann@desk: ticket-7\n")
 }

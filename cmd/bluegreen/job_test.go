@@ -18,24 +18,24 @@ import (
 
 // jobCluster is a desk with jobs that coordinate in memory.
 type jobCluster struct {
-	*desk
+	*testCLI
 	shared job.Memory
 	ids    []string
 }
 
 func atJobs(t *testing.T, f func(t *testing.T, w *jobCluster)) {
 	t.Helper()
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
-		f(t, &jobCluster{desk: d})
+		f(t, &jobCluster{testCLI: d})
 	})
 }
 
 // start makes the process with the boot ID run a job. Each shard takes the given time.
 func (w *jobCluster) start(boot, name string, schedule job.Schedule, items int, takes time.Duration, opts ...job.Option) {
 	w.t.Helper()
-	run := func(ctx context.Context, _ job.Item) error {
+	run := func(ctx context.Context, _ job.Shard) error {
 		select {
 		case <-time.After(takes):
 			return nil
@@ -168,7 +168,7 @@ func TestJobWithoutRunner(t *testing.T) {
 	atJobs(t, func(t *testing.T, w *jobCluster) {
 		w.must("activate checkout")
 		w.must("close checkout blue")
-		says := func(want ...string) {
+		wantText := func(want ...string) {
 			t.Helper()
 			s := w.status("order", "settle")
 			got := strings.Join(s.Nobody, "\n")
@@ -184,7 +184,7 @@ func TestJobWithoutRunner(t *testing.T) {
 		// The new code has a job that the old code does not have.
 		w.start("boot0", "settle", job.Every(time.Minute), 2, 0)
 		<-time.After(2 * time.Minute)
-		says("blue (1 process) is at stage out, green has no process with the job")
+		wantText("blue (1 process) is at stage out, green has no process with the job")
 		if got := w.list("order"); !strings.Contains(got, "nobody: no process may run it") {
 			t.Errorf("got %s", got)
 		}
@@ -195,11 +195,11 @@ func TestJobWithoutRunner(t *testing.T) {
 		w.must("share checkout 1:1")
 		w.must("promote checkout blue")
 		<-time.After(2 * time.Minute)
-		says()
+		wantText()
 		w.must("close checkout green")
 		w.start("boot1", "settle", job.Every(time.Minute), 3, 0)
 		<-time.After(2 * time.Minute)
-		says()
+		wantText()
 		w.must("open checkout green")
 		w.must("share checkout 1:1")
 		w.must("promote checkout green")
@@ -210,7 +210,7 @@ func TestJobWithoutRunner(t *testing.T) {
 			t.Fatal(err)
 		}
 		delete(w.clients, "boot0")
-		says("on hold since", "by ann@desk: x", "of green, have another definition")
+		wantText("on hold since", "by ann@desk: x", "of green, have another definition")
 	})
 }
 
@@ -331,7 +331,7 @@ func TestJobUnknown(t *testing.T) {
 }
 
 func TestJobUsage(t *testing.T) {
-	atDesk(t, func(_ *testing.T, d *desk) {
+	atDesk(t, func(_ *testing.T, d *testCLI) {
 		for line, want := range map[string]string{
 			"job nonsense":                 "nonsense",
 			"job stauts order settle":      "did you mean status?",

@@ -100,7 +100,7 @@ func (a *app) waitForRun(ctx context.Context, d *jobDesk, e jobEdit, s *JobStatu
 			d.pulse.at(fmt.Sprintf("%d of %d items have run", len(s.Items)-waiting, len(s.Items)), 0)
 		}
 		select {
-		case <-time.After(lookEvery + time.Duration(len(s.Items))*lookEach):
+		case <-time.After(checkInterval + time.Duration(len(s.Items))*checkTimePerShard):
 		case <-limit.Done():
 			blockers := s.Nobody
 			if e.lane != "" {
@@ -114,8 +114,8 @@ func (a *app) waitForRun(ctx context.Context, d *jobDesk, e jobEdit, s *JobStatu
 // Each check of a job needs one request per shard. Therefore the interval grows with the number of
 // shards.
 const (
-	lookEvery = 500 * time.Millisecond
-	lookEach  = 5 * time.Millisecond
+	checkInterval     = 500 * time.Millisecond
+	checkTimePerShard = 5 * time.Millisecond
 )
 
 // runHeld reports that the wait for a run was given up. It wraps a [store.WaitError], so that

@@ -12,7 +12,7 @@ import (
 
 func TestLane(t *testing.T) {
 	never := file(t, "never.yaml", "when:\n  - {attribute: user, in: [ann]}\n  - {attribute: user, in: [bob]}\n")
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("settings --jitter-max 0s")
 		d.must("lane header x-lane")
@@ -56,12 +56,12 @@ func TestLane(t *testing.T) {
 		d.fails("lane end f-1", exitRefused, "it is the parent of f-2")
 		d.must("lane end f-2")
 		tester.Activity().Lane("f-1").Begin(sdk.Neutral)
-		d.fails("lane end f-1 --timeout 10s", exitHeld, "requests are under way", "order on desk")
+		d.fails("lane end f-1 --timeout 10s", exitHeld, "requests are in flight", "order on desk")
 		if got := d.must("lane list"); !strings.Contains(got, "f-1: order, coupon; closing\n") || !strings.Contains(got, "requests under way: order on desk\n") {
 			t.Errorf("lane list while it closes: %s", got)
 		}
 		tester.Activity().Lane("f-1").End(sdk.Neutral)
-		d.fails("lane end f-1 --timeout 10s", exitHeld, "no request is left in it", "processes are there; stop them: order on desk")
+		d.fails("lane end f-1 --timeout 10s", exitHeld, "no request is left in it", "processes still run; stop them: order on desk")
 		if err := tester.Shutdown(context.Background()); err != nil {
 			t.Error(err)
 		}

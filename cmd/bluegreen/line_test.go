@@ -37,7 +37,7 @@ func TestLine(t *testing.T) {
 	gray := file(t, "gray.yaml", "key: tenant\nentry:\n  - {name: own, take: current, when: [{attribute: tenant, in: [own]}]}\n")
 	bad := file(t, "bad.yaml", "key: tenant\nentry:\n  - {name: own, take: blue, when: [{attribute: tenant, in: [own]}]}\n")
 	never := file(t, "never.yaml", "entry:\n  - {name: old, take: current, expires: 1999-01-01, when: [{attribute: tenant, in: [own]}]}\n")
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		d.fails("line show spark", exitError, "line spark: no such line")
 		d.fails("line add spark", exitUsage, "SET is missing")
 		d.fails("line add spark 3.4 home", exitUsage, `"home": want each name once`)
@@ -68,7 +68,7 @@ func TestLine(t *testing.T) {
 		}
 		d.fails("line retire spark 3.4", exitRefused, "80 % of new units take 3.4")
 		d.must("line zero spark --note sums")
-		d.fails("line percent spark 40", exitRefused, "3.5 is kept at zero since", "by ann@desk: sums; a person has to lift it first")
+		d.fails("line percent spark 40", exitRefused, "3.5 is kept at zero since", "by ann@desk: sums; an operator must lift it first")
 		d.fails("line lift spark", exitUsage, "--note is missing")
 		d.must("line lift spark --note fixed")
 		d.must("line percent spark 100")

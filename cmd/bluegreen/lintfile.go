@@ -186,9 +186,9 @@ func lintPlan(name, content string) ([]store.Finding, error) {
 			return nil, err
 		}
 		for _, r := range f.Risks {
-			mend := r.Mend
+			fix := r.Mend
 			r.Mend = ""
-			found = append(found, store.Finding{Severity: store.Notice, Where: where, Text: r.String(), Mend: mend})
+			found = append(found, store.Finding{Severity: store.Notice, Where: where, Text: r.String(), Mend: fix})
 		}
 	}
 	return found, nil

@@ -169,25 +169,25 @@ func (a *app) handOver(s *store.Store, c *Connection, f *brokerFlags, do func(*h
 	defer end()
 	opts = append(opts, handover.WithObserver(a.handingOver()))
 	if a.dryRun {
-		broker, opts = onlyLooks{broker}, append(opts, handover.WithoutWaiting())
+		broker, opts = readOnlyBroker{broker}, append(opts, handover.WithoutWaiting())
 	}
 	return do(handover.New(s, broker, opts...))
 }
 
-// onlyLooks is a broker for dry runs: it omits all changes.
-type onlyLooks struct{ handover.Broker }
+// readOnlyBroker is a broker for dry runs: it omits all changes.
+type readOnlyBroker struct{ handover.Broker }
 
 // Prepare implements [handover.Broker].
-func (onlyLooks) Prepare(context.Context, ...mq.Subscription) error { return nil }
+func (readOnlyBroker) Prepare(context.Context, ...mq.Subscription) error { return nil }
 
 // Skip implements [handover.Broker].
-func (onlyLooks) Skip(context.Context, ...mq.Subscription) error { return nil }
+func (readOnlyBroker) Skip(context.Context, ...mq.Subscription) error { return nil }
 
 // PrepareLane implements [handover.LaneBroker].
-func (onlyLooks) PrepareLane(context.Context, string, ...mq.Subscription) error { return nil }
+func (readOnlyBroker) PrepareLane(context.Context, string, ...mq.Subscription) error { return nil }
 
 // EndLane implements [handover.LaneBroker].
-func (onlyLooks) EndLane(context.Context, string, ...mq.Subscription) error { return nil }
+func (readOnlyBroker) EndLane(context.Context, string, ...mq.Subscription) error { return nil }
 
 // handingOver returns a function that prints the progress of a step. It prints each line only once.
 func (a *app) handingOver() func(handover.Event) {

@@ -48,14 +48,14 @@ func testLaneMessagesByCommand(t *testing.T) {
 	broker := devmq.RunT(t, devmq.WithTopic("orders", 2), devmq.WithGroup("stock"), devmq.WithDelayLevels(time.Hour))
 	t.Setenv("NAMESRV_ADDR", broker.NameServerAddr())
 	c := console{t, []string{"--nacos", srv.Addr()}}
-	c.says("settings --jitter-max 10ms", exitOK)
-	c.says("mq lanes", exitOK, "no lane has a service that consumes messages")
-	c.says("lane set f-1 stock", exitOK, `"stock" is in no channel and has no process yet`)
+	c.expect("settings --jitter-max 10ms", exitOK)
+	c.expect("mq lanes", exitOK, "no lane has a service that consumes messages")
+	c.expect("lane set f-1 stock", exitOK, `"stock" is in no channel and has no process yet`)
 	startHelper(t, "TestLaneProcesses", srv.Addr()+" "+broker.NameServerAddr())
 	c.comes("lint", "the consumers are there", func(_ int, said string) bool {
 		return strings.Contains(said, "its messages of stock@orders in lane f-1 do not go to the lane (bluegreen mq lanes)")
 	})
-	c.says("lane set f-1 stock", exitOK, "published revision 2 of the handovers, epoch 1")
+	c.expect("lane set f-1 stock", exitOK, "published revision 2 of the handovers, epoch 1")
 	c.comes("mq lanes", "the lane's process has its messages", has(exitOK, "stock__lane_f-1  orders  lane f-1, 0 wait"))
 	doc, _ := srv.Config(sdk.Group, mq.DataID)
 	history, err := mq.ParseHistory(doc)
@@ -65,10 +65,10 @@ func testLaneMessagesByCommand(t *testing.T) {
 	sendLate(t, broker.NameServerAddr(), history.Stamp("@f-1#7"))
 	c.comes("lane end f-1 --settle 1ms --timeout 2s", "only the delayed message holds the lane", has(exitHeld, "group stock__lane_f-1: 1 delayed"))
 	broker.Brokers()[0].StepClock(2 * time.Hour)
-	c.says("lane end f-1 --settle 1ms --timeout 1m", exitOK, "stop its processes")
+	c.expect("lane end f-1 --settle 1ms --timeout 1m", exitOK, "stop its processes")
 	if groups := broker.Groups(); slices.Contains(groups, "stock__lane_f-1") || slices.Contains(broker.Topics(), "%RETRY%stock__lane_f-1") {
 		t.Errorf("left are groups %q and topics %q", groups, broker.Topics())
 	}
-	c.says("mq lanes -o json", exitOK, "[]")
-	c.says("lane list", exitOK)
+	c.expect("mq lanes -o json", exitOK, "[]")
+	c.expect("lane list", exitOK)
 }

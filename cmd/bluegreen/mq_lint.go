@@ -21,7 +21,7 @@ func lintMessages(ctx context.Context, s *store.Store) ([]store.Finding, error) 
 	history, err := mq.ParseHistory(doc)
 	if err != nil {
 		return []store.Finding{{
-			Severity: store.Problem, Where: mq.DataID, Text: err.Error() + ": processes keep to the last one that they could read",
+			Severity: store.Problem, Where: mq.DataID, Text: err.Error() + ": processes keep the last valid document",
 			Mend: "set it back to its last content in Nacos' history",
 		}}, nil
 	}
@@ -40,10 +40,10 @@ func lintMessages(ctx context.Context, s *store.Store) ([]store.Finding, error) 
 // topic.
 func longGroups(h *mq.History, agents []sdk.Report) (found []store.Finding) {
 	seen := map[string]bool{}
-	check := func(service, group, mend string) {
+	check := func(service, group, fix string) {
 		if err := remoting.CheckGroupName(group); err != nil && !seen[group] {
 			seen[group] = true
-			found = append(found, store.Finding{Severity: store.Problem, Where: service, Text: "RocketMQ cannot retry its failed messages: " + err.Error(), Mend: mend})
+			found = append(found, store.Finding{Severity: store.Problem, Where: service, Text: "RocketMQ cannot retry its failed messages: " + err.Error(), Mend: fix})
 		}
 	}
 	for _, r := range agents {
@@ -107,12 +107,12 @@ func unserved(h *mq.History, rules *sdk.Rules, agents []sdk.Report) (found []sto
 // astray returns a finding if the messages of a service follow the colours of a channel that does
 // not contain the service.
 func astray(h *mq.History, rules *sdk.Rules) (found []store.Finding) {
-	told := map[string]bool{}
+	reported := map[string]bool{}
 	for _, e := range h.Entries {
-		if ch := rules.Channel(e.Channel); e.To != 0 || e.Lane != "" || told[e.Service] || ch != nil && ch.Has(e.Service) {
+		if ch := rules.Channel(e.Channel); e.To != 0 || e.Lane != "" || reported[e.Service] || ch != nil && ch.Has(e.Service) {
 			continue
 		}
-		told[e.Service] = true
+		reported[e.Service] = true
 		f := store.Finding{
 			Severity: store.Problem, Where: e.Service,
 			Text: fmt.Sprintf("its messages go by the colours of channel %s, which it does not belong to", e.Channel), Mend: "put it into a channel, then: bluegreen mq rekey CHANNEL",

@@ -29,7 +29,7 @@ func (b slowBroker) Look(context.Context, mq.Subscription) ([]handover.Group, er
 func mqStatus(t *testing.T, b handover.Broker) (stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		d.clients["boot0"].AddPart(sdk.KindMQ, subscriber{"order", []string{"orders", "refunds"}})
 		d.clients["boot0"].Recheck()
 		<-time.After(time.Minute)

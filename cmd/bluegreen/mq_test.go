@@ -84,16 +84,16 @@ func testHandoverByCommand(t *testing.T) {
 	broker := devmq.RunT(t, devmq.WithTopic("orders", 2), devmq.WithGroup("stock"), devmq.WithDelayLevels(time.Hour))
 	t.Setenv("NAMESRV_ADDR", broker.NameServerAddr())
 	c := console{t, []string{"--nacos", srv.Addr()}}
-	c.says("channel create checkout --services stock", exitOK)
-	c.says("settings --jitter-max 10ms", exitOK)
-	c.says("mq status checkout", exitOK, "no process of the channel's services consumes messages")
-	c.says("mq status chekout", exitRefused, `there is no channel "chekout"`)
+	c.expect("channel create checkout --services stock", exitOK)
+	c.expect("settings --jitter-max 10ms", exitOK)
+	c.expect("mq status checkout", exitOK, "no process of the channel's services consumes messages")
+	c.expect("mq status chekout", exitRefused, `there is no channel "chekout"`)
 	startHelper(t, "TestMQProcesses", srv.Addr()+" "+broker.NameServerAddr())
 	c.comes("mq status checkout", "the consumers are there", has(exitOK, "1 blue + 1 green"))
-	c.says("mq commit checkout", exitRefused, "stock@orders of service stock: prepare it first")
-	c.says("mq prepare checkout --dry-run", exitOK, "would write bluegreen.mq", "+ prepared:")
-	c.says("mq prepare checkout", exitOK, "prepared")
-	c.says("mq commit checkout", exitOK, "coloured", "checkout", "published revision 2 of the handovers, epoch 1")
+	c.expect("mq commit checkout", exitRefused, "stock@orders of service stock: prepare it first")
+	c.expect("mq prepare checkout --dry-run", exitOK, "would write bluegreen.mq", "+ prepared:")
+	c.expect("mq prepare checkout", exitOK, "prepared")
+	c.expect("mq commit checkout", exitOK, "coloured", "checkout", "published revision 2 of the handovers, epoch 1")
 	doc, _ := srv.Config(sdk.Group, mq.DataID)
 	history, err := mq.ParseHistory(doc)
 	if err != nil {
@@ -102,7 +102,7 @@ func testHandoverByCommand(t *testing.T) {
 	sendLate(t, broker.NameServerAddr(), history.Stamp("checkout:b:1"))
 	c.comes("mq retire checkout --settle 0 --timeout 3s", "only the delayed message holds the group", has(exitHeld, "group stock__blue: 1 delayed"))
 	broker.Brokers()[0].StepClock(2 * time.Hour)
-	c.says("mq retire checkout --settle 0 -o json", exitOK, `"state": "single"`)
+	c.expect("mq retire checkout --settle 0 -o json", exitOK, `"state": "single"`)
 	c.comes("mq status checkout -o json", "blue's group is empty, and nobody there", func(_ int, said string) bool {
 		var all []handover.Status
 		if err := json.Unmarshal([]byte(said), &all); err != nil || len(all) != 1 || len(all[0].Groups) != 3 {

@@ -15,15 +15,15 @@ type panelMessages struct {
 	brokers brokerFlags
 	store   *store.Store
 
-	mu   sync.Mutex
-	look func(context.Context) ([]web.Subscription, error)
-	end  func()
+	mu         sync.Mutex
+	readStatus func(context.Context) ([]web.Subscription, error)
+	end        func()
 }
 
 func (m *panelMessages) open() (func(context.Context) ([]web.Subscription, error), error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.look == nil {
+	if m.readStatus == nil {
 		servers, err := m.brokers.servers()
 		if err != nil {
 			return nil, err
@@ -32,9 +32,9 @@ func (m *panelMessages) open() (func(context.Context) ([]web.Subscription, error
 		if err != nil {
 			return nil, err
 		}
-		m.look, m.end = webmq.List(m.store, broker), end
+		m.readStatus, m.end = webmq.List(m.store, broker), end
 	}
-	return m.look, nil
+	return m.readStatus, nil
 }
 
 // list implements the function for [web.WithMessages].

@@ -66,13 +66,13 @@ func TestPanelWithTokens(t *testing.T) {
 	r, w := io.Pipe()
 	code := make(chan int, 1)
 	go func() { code <- inMemory(ctx, w, io.Discard, "panel", "--listen", "127.0.0.1:0", "-o", "json") }()
-	var told map[string]string
-	if err := json.NewDecoder(r).Decode(&told); err != nil {
+	var reported map[string]string
+	if err := json.NewDecoder(r).Decode(&reported); err != nil {
 		t.Fatal(err)
 	}
 	transport := &http.Transport{}
 	for token, want := range map[string]int{secret: http.StatusOK, secret + "x": http.StatusUnauthorized} {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, told["panel"], nil)
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, reported["panel"], nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -158,7 +158,7 @@ func testCutFromNacos(t *testing.T) {
 		t.Fatal("nobody was cut off")
 	}
 	const short = " --settle 100ms --quiet 300ms --poll 100ms --timeout 1s"
-	f.fails("close checkout blue"+short, exitHeld, "gateway/neutral", "missing", "unknown until somebody says")
+	f.fails("close checkout blue"+short, exitHeld, "gateway/neutral", "missing", "unknown until an operator declares")
 	var list Agents
 	if err := json.Unmarshal([]byte(f.must("agent list checkout -o json")), &list); err != nil || len(list.Missing) != 1 {
 		t.Fatalf("%+v, %v", list, err)
@@ -177,7 +177,7 @@ func agentsOf(service string) string { return "agent." + service }
 
 // If a process does not get the new rules, close stops before the colour changes.
 func TestStuckAtAnOldRevision(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")
@@ -197,7 +197,7 @@ func TestStuckAtAnOldRevision(t *testing.T) {
 // If two operators drain a colour at the same time, each of them succeeds or gets a conflict.
 // Afterwards there is one certificate.
 func TestTwoOperators(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")

@@ -183,13 +183,13 @@ func (a *app) showRelease(rec *run.Record, attended error) error {
 func (a *app) sayCommand(name string, in run.Input, short string) *cobra.Command {
 	return &cobra.Command{
 		Use: name + " CHANNEL", Short: short, Args: args("CHANNEL"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.say(cmd.Context(), args[0], in) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.sendInput(cmd.Context(), args[0], in) },
 	}
 }
 
-// say gives an operator's input to a release. The process that runs the release acts on it. If
+// sendInput gives an operator's input to a release. The process that runs the release acts on it. If
 // there is no such process, the error contains the command that starts one.
-func (a *app) say(ctx context.Context, channel string, in run.Input) error {
+func (a *app) sendInput(ctx context.Context, channel string, in run.Input) error {
 	return a.withRunner(ctx, func(r *run.Runner) error {
 		rec, err := r.Say(ctx, channel, in, a.note)
 		if err != nil {
@@ -222,7 +222,7 @@ func (a *app) printRecord(rec *run.Record) error {
 // abortRelease aborts the channel's release, with or without another process that runs it.
 func (a *app) abortRelease(ctx context.Context, channel string) error {
 	if a.dryRun {
-		return a.say(ctx, channel, run.Abort)
+		return a.sendInput(ctx, channel, run.Abort)
 	}
 	return a.withRunner(ctx, func(r *run.Runner) error {
 		rec, err := r.Abort(ctx, channel, a.note)

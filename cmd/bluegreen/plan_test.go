@@ -33,7 +33,7 @@ func planFile(t *testing.T, text string) string {
 }
 
 // upgrade restarts the processes of a colour with new code.
-func (d *desk) upgrade(color sdk.Color, version string) {
+func (d *testCLI) upgrade(color sdk.Color, version string) {
 	d.t.Helper()
 	for boot, c := range d.clients {
 		who := c.Identity()
@@ -55,7 +55,7 @@ func (d *desk) upgrade(color sdk.Color, version string) {
 }
 
 // until blocks until the status of the release contains the words.
-func (d *desk) until(words string) {
+func (d *testCLI) until(words string) {
 	d.t.Helper()
 	for range 3600 {
 		if _, out, _ := d.run("status checkout"); strings.Contains(out, words) {
@@ -69,7 +69,7 @@ func (d *desk) until(words string) {
 
 // TestApply runs a release by its plan. An operator does the deployments and the acceptance.
 func TestApply(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		file := planFile(t, manualPlan)
 		d.must("channel create checkout --services order,payment")
@@ -118,7 +118,7 @@ func TestApply(t *testing.T) {
 }
 
 func TestBadPlan(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		for text, want := range map[string]string{
 			strings.Replace(manualPlan, "first: blue", "first: red", 1):              "line 4: first",
 			strings.Replace(manualPlan, "[1, 50]", "[50, 1]", 1):                     "line 7: ramp.steps[1]: ",

@@ -172,12 +172,12 @@ func (p *pulse) run() {
 		case <-p.moved:
 			t.Stop()
 			if p.live != nil && i > 0 { // the displayed line is outdated
-				p.say()
+				p.emit()
 				continue
 			}
 			i = 0
 		case <-t.C:
-			p.say()
+			p.emit()
 			i++
 		}
 	}
@@ -197,7 +197,7 @@ func (p *pulse) next(i int) time.Duration {
 	}
 }
 
-func (p *pulse) say() {
+func (p *pulse) emit() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	text := fmt.Sprintf("… %s (%s", p.what, time.Since(p.since).Round(time.Second))

@@ -102,7 +102,7 @@ func (a *app) promoteCommand() *cobra.Command {
 		Args: oneOr("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
-				return a.say(cmd.Context(), args[0], run.Continue)
+				return a.sendInput(cmd.Context(), args[0], run.Continue)
 			}
 			color, err := parseColor(args[1])
 			if err != nil {

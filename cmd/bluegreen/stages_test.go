@@ -27,7 +27,7 @@ stages:
 `
 
 // through completes a release with manual deployments.
-func (d *desk) through(channel, version string) {
+func (d *testCLI) through(channel, version string) {
 	d.t.Helper()
 	for _, c := range sdk.Colors {
 		for range 3600 {
@@ -44,7 +44,7 @@ func (d *desk) through(channel, version string) {
 // The second stage begins only after the first one is completed with the same text and an operator
 // starts it. Another process can run it.
 func TestStages(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create rehearsal --services payment")
 		d.must("channel create checkout --services order")

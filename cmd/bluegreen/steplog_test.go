@@ -14,7 +14,7 @@ import (
 func TestApplyIsQuiet(t *testing.T) {
 	for name, terminal := range map[string]func() (int, int){"file": nil, "terminal": func() (int, int) { return 60, 20 }} {
 		t.Run(name, func(t *testing.T) {
-			atDesk(t, func(t *testing.T, d *desk) {
+			atDesk(t, func(t *testing.T, d *testCLI) {
 				<-time.After(time.Minute)
 				d.must("channel create checkout --services order,payment")
 				file := planFile(t, manualPlan)

@@ -27,8 +27,8 @@ func (c console) run(line string) (code int, stdout, stderr string) {
 	return code, out.String(), errs.String()
 }
 
-// says runs a command line and checks its exit code and output.
-func (c console) says(line string, want int, words ...string) string {
+// expect runs a command line and checks its exit code and output.
+func (c console) expect(line string, want int, words ...string) string {
 	c.t.Helper()
 	code, out, errs := c.run(line)
 	if code != want {

@@ -63,7 +63,7 @@ func TestMetricsCommand(t *testing.T) {
 	out, in := io.Pipe()
 	done := make(chan int)
 	ctx, stop := context.WithCancel(t.Context())
-	d := &desk{t: t, memory: store.NewMemory()}
+	d := &testCLI{t: t, memory: store.NewMemory()}
 	go func() {
 		done <- Run(ctx, Streams{Out: in, Err: io.Discard, Connect: d.connect}, []string{"metrics", "--listen", "127.0.0.1:0"})
 	}()

@@ -13,7 +13,7 @@ import (
 )
 
 func TestWaitUsage(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		d.fails("wait", exitUsage, "CHANNEL is missing")
 		d.fails("wait --drained --color blue", exitUsage, "CHANNEL is missing")
 		d.fails("wait --drained --channel checkout", exitUsage, "--drained and a colour")
@@ -30,7 +30,7 @@ func TestWaitUsage(t *testing.T) {
 // wait prints JSON for pipelines: the certificate, or the processes that still have work.
 func TestWaitForPipelines(t *testing.T) {
 	const line = "wait --drained --channel checkout --color blue --timeout 30s -o json"
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")
@@ -64,7 +64,7 @@ func TestWaitForPipelines(t *testing.T) {
 // If a process vanishes between two commands, it blocks the next one until an operator declares it
 // dead.
 func TestAgentDead(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		if got := d.must("agent list checkout"); !strings.Contains(got, "no release") {
@@ -72,11 +72,11 @@ func TestAgentDead(t *testing.T) {
 		}
 		d.must("activate checkout")
 		d.memory.RemoveAgent("boot4")
-		d.fails("close checkout blue --timeout 10s", exitHeld, "[boot4] missing", "unknown until somebody says")
+		d.fails("close checkout blue --timeout 10s", exitHeld, "[boot4] missing", "unknown until an operator declares")
 		if got := d.must("agent list checkout"); !regexp.MustCompile(`(?m)^gateway/neutral +host:104 +boot4 +MISSING$`).MatchString(got) {
 			t.Errorf("got\n%s", got)
 		}
-		d.fails("agent dead checkout boot0 --reason guess", exitError, "no process is missed", "[boot4]")
+		d.fails("agent dead checkout boot0 --reason guess", exitError, "no missing process", "[boot4]")
 		d.must("agent dead checkout boot4 --reason node-7-is-off")
 		var list Agents
 		if err := json.Unmarshal([]byte(d.must("agent list checkout -o json")), &list); err != nil || len(list.Missing) != 0 || list.Roster.Dead[0].By != "ann@desk" {
@@ -94,8 +94,8 @@ func TestAgentDead(t *testing.T) {
 
 // If the output of --replicas-hook does not list the host of a missing process, the process counts
 // as dead.
-func TestHookSaysWhoLives(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *desk) {
+func TestHookListsLiveHosts(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")

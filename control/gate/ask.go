@@ -76,12 +76,12 @@ func (k *Asker) Check(ctx context.Context, g *plan.Gate, s Subject) Answer {
 	return fails("gate %s asks for nothing", g.Name)
 }
 
-func (k *Asker) agents(ctx context.Context, judge func([]sdk.Report) Answer) Answer {
+func (k *Asker) agents(ctx context.Context, evaluate func([]sdk.Report) Answer) Answer {
 	reports, err := k.Agents(ctx)
 	if err != nil {
 		return noAnswer(fmt.Errorf("agents: %w", err))
 	}
-	return judge(reports)
+	return evaluate(reports)
 }
 
 func (s Subject) command(ctx context.Context, command string) Answer {

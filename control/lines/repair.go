@@ -62,7 +62,7 @@ func (l *Lines) Lint(ctx context.Context) (found []store.Finding, err error) {
 		case err != nil && text == "" && !errors.Is(err, line.ErrNoLine):
 			return found, err
 		case err != nil:
-			found = append(found, store.Finding{Severity: store.Problem, Where: where, Text: err.Error() + ": processes keep to the last one that they could read", Mend: "bluegreen line repair " + name})
+			found = append(found, store.Finding{Severity: store.Problem, Where: where, Text: err.Error() + ": processes keep the last valid document", Mend: "bluegreen line repair " + name})
 			continue
 		}
 		gray := now.Gray.Channel()

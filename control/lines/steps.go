@@ -93,7 +93,7 @@ func Swap(set string, percent float64) Step {
 		case cur.Set(set) == nil:
 			return nil, refuse(cur, "%v: %q", line.ErrNoSet, set)
 		case cur.Zero != nil:
-			return nil, refuse(cur, "%s; a person has to lift it first", cur.Zero)
+			return nil, refuse(cur, "%s; an operator must lift it first", cur.Zero)
 		case set == cur.Current:
 			return nil, refuse(cur, "%s is the current set already; its percentage can be changed", set)
 		case cur.Percent > 0 && cur.Percent < 100:
@@ -112,7 +112,7 @@ func Percent(percent float64) Step {
 	return Step{description: fmt.Sprintf("%v %%", percent), next: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		switch {
 		case cur.Zero != nil && percent > 0:
-			return nil, refuse(cur, "%s; a person has to lift it first", cur.Zero)
+			return nil, refuse(cur, "%s; an operator must lift it first", cur.Zero)
 		case cur.Previous == "" && percent < 100:
 			return nil, refuse(cur, "there is no previous set that the other units could take")
 		}

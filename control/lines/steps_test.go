@@ -76,7 +76,7 @@ func TestSteps(t *testing.T) {
 		{"a fault", []Step{b, Swap("b", 60), Zero("sums")}, "4 b|a: a=100 (b since 4)"},
 		{"a fault again", []Step{b, Swap("b", 60), Zero("sums"), Zero("sums")}, "4 b|a: a=100 (b since 4)"},
 		{"a fault, and the ramp goes on", []Step{b, Swap("b", 60), Zero("sums"), Percent(80)}, "b is kept at zero since"},
-		{"a fault, and the next one", []Step{b, c, Swap("b", 60), Zero("sums"), Swap("c", 1)}, "a person has to lift it first"},
+		{"a fault, and the next one", []Step{b, c, Swap("b", 60), Zero("sums"), Swap("c", 1)}, "an operator must lift it first"},
 		{"a fault, lifted", []Step{b, Swap("b", 60), Zero("sums"), Lift(), Percent(20)}, "6 b|a: a=80 b=20"},
 		{"a fault of the only one", []Step{Zero("sums")}, "no set to go back to from a"},
 		{"an alert that goes on", []Step{b, Swap("b", 60), Rollback(), Zero("sums")}, "no set to go back to from a"},

@@ -102,7 +102,7 @@ func (e *Exporter) metrics() []prometheus.Metric {
 	ctx, cancel := context.WithTimeout(context.Background(), e.cfg.limit)
 	defer cancel()
 	began := time.Now()
-	v, err := look(ctx, e.backend, e.cfg.store)
+	v, err := readSnapshot(ctx, e.backend, e.cfg.store)
 	var b batch
 	b.flag(nacosUp, err == nil)
 	b.add(readingSeconds, time.Since(began).Seconds())

@@ -45,8 +45,8 @@ func (w *fakeBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 	return w.Memory.Agents(ctx)
 }
 
-// inEstate runs f on a fake clock, with two services in a channel and a gateway.
-func inEstate(t *testing.T, f func(t *testing.T, w *fakeBackend)) {
+// withCluster runs f on a fake clock, with two services in a channel and a gateway.
+func withCluster(t *testing.T, f func(t *testing.T, w *fakeBackend)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &fakeBackend{Memory: store.NewMemory(), t: t, clients: map[string]*sdk.Client{}}
@@ -108,7 +108,7 @@ func want(t *testing.T, text string, lines ...string) {
 }
 
 func TestRelease(t *testing.T) {
-	inEstate(t, func(t *testing.T, w *fakeBackend) {
+	withCluster(t, func(t *testing.T, w *fakeBackend) {
 		e := w.exporter()
 		want(t, scrape(t, e), `nacos_up 1`, `channel_active{channel="checkout"} 0`, `channel_revision{channel="checkout"} 1`)
 
@@ -147,7 +147,7 @@ func TestRelease(t *testing.T) {
 }
 
 func TestCertificate(t *testing.T) {
-	inEstate(t, func(t *testing.T, w *fakeBackend) {
+	withCluster(t, func(t *testing.T, w *fakeBackend) {
 		s := store.New(w)
 		if _, err := s.Activate(t.Context(), "checkout", sdk.Release{ID: "r1"}); err != nil {
 			t.Fatal(err)
@@ -175,7 +175,7 @@ func (spark) Behind(*sdk.Channel) []string { return nil }
 func (s spark) Lines() []sdk.LineReport { return []sdk.LineReport{sdk.LineReport(s)} }
 
 func TestLines(t *testing.T) {
-	inEstate(t, func(t *testing.T, w *fakeBackend) {
+	withCluster(t, func(t *testing.T, w *fakeBackend) {
 		units := []sdk.Units{{Set: "3.4.2", Count: 2}, {Set: "3.5.1", Count: 1}}
 		w.clients["order/blue"].AddPart("line spark", spark{Line: "spark", Revision: 7, Open: units})
 		w.clients["order/green"].AddPart("line spark", spark{Line: "spark", Revision: 7, Open: units[:1], Problem: "no notes"})
@@ -187,7 +187,7 @@ func TestLines(t *testing.T) {
 
 // Several scrapes share one reading. If Nacos or a channel cannot be read, a metric shows it.
 func TestReadings(t *testing.T) {
-	inEstate(t, func(t *testing.T, w *fakeBackend) {
+	withCluster(t, func(t *testing.T, w *fakeBackend) {
 		e := w.exporter(WithEvery(10 * time.Second))
 		w.reads.Store(0)
 		for range 9 {

@@ -112,8 +112,8 @@ func replace[T any](what, with *T) {
 	}
 }
 
-// says reports whether the stage sets the field of a plan.
-func (s *Stage) says(field string) bool {
+// sets reports whether the stage sets the field of a plan.
+func (s *Stage) sets(field string) bool {
 	return map[string]bool{
 		"channel": s.Channel != "", "replicas": s.Replicas != nil, "drain": s.Drain != nil, "deploy": s.Deploy != nil, "ramp": s.Ramp != nil,
 		"verify": s.Verify != nil, "balance": s.Balance != nil, "gates": s.Gates != nil, "jitter": s.Jitter != nil, "waits": s.Waits != nil, "caps": s.Caps != nil, "notify": s.Notify != nil,
@@ -141,7 +141,7 @@ func (p *Plan) validateStages() error {
 			if fe, ok := errors.AsType[*sdk.FieldError](err); ok {
 				top, _, _ := strings.Cut(fe.Field, ".")
 				top, _, _ = strings.Cut(top, "[")
-				if s.says(top) {
+				if s.sets(top) {
 					err = &sdk.FieldError{Field: field + "." + fe.Field, Line: fe.Line, Err: fe.Err}
 				}
 			}

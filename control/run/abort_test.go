@@ -55,7 +55,7 @@ func TestAbortWithoutRunner(t *testing.T) {
 			if rec := <-ended; rec.State.Status != Aborted || rec.State.Why != "payments fail" {
 				t.Errorf("%s: ended as %+v", step, rec.State)
 			}
-			w.judgeAborted(0)
+			w.checkAborted(0)
 		})
 	}
 }
@@ -70,7 +70,7 @@ func TestAbortWhilePaused(t *testing.T) {
 		if rec, err := w.runner().Abort(t.Context(), "checkout", "payments fail"); err != nil || rec.State.Status != Aborted {
 			t.Errorf("got %v, %+v, want it aborted", err, rec)
 		}
-		w.judgeAborted(0)
+		w.checkAborted(0)
 	})
 }
 

@@ -57,9 +57,9 @@ func (e *GateError) Error() string {
 	return fmt.Sprintf("gate %s has failed %d times in a row: %s", e.Gate, e.Failures, e.Answer.Text)
 }
 
-// settle is the time after a publish until the processes have reported their traffic under the new
+// measureDelay is the time after a publish until the processes have reported their traffic under the new
 // rules. They measure for 5 s and report within the jitter, which is 5 s by default.
-const settle = 12 * time.Second
+const measureDelay = 12 * time.Second
 
 // before evaluates the gates that must pass before the record's step begins. If one fails while the
 // first colour runs the old code or has share 0, it is enough not to begin the step. For a headroom
@@ -75,7 +75,7 @@ func (r *Runner) before(ctx context.Context, rec *Record, doc *sdk.Channel) erro
 		step.Before = slices.DeleteFunc(slices.Clone(step.Before), headroom)
 	} else if slices.ContainsFunc(step.Before, headroom) {
 		// The clock of the process that has published may differ from this one.
-		if err := r.pause(ctx, min(settle, time.Until(doc.Publish.At.Add(settle)))); err != nil {
+		if err := r.pause(ctx, min(measureDelay, time.Until(doc.Publish.At.Add(measureDelay)))); err != nil {
 			return err
 		}
 	}

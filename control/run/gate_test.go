@@ -87,7 +87,7 @@ func TestGateFails(t *testing.T) {
 		if bad.Input != GateBad || !strings.Contains(bad.Why, "gate errors has failed 2 times in a row: said fails") {
 			t.Errorf("got %v", bad)
 		}
-		w.judgeAborted(0)
+		w.checkAborted(0)
 	})
 }
 

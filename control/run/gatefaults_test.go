@@ -118,7 +118,7 @@ func TestSlowGate(t *testing.T) {
 		if err := <-said; err != nil {
 			t.Error(err)
 		}
-		w.judgeAborted(0)
+		w.checkAborted(0)
 	})
 }
 
@@ -248,7 +248,7 @@ func TestSplitIsMeasured(t *testing.T) {
 					if bad := seen[len(seen)-2]; !strings.Contains(bad.Why, "gate split has failed 1 times in a row: requests that enter: ") {
 						t.Errorf("got %v", bad)
 					}
-					w.judgeAborted(0)
+					w.checkAborted(0)
 				}
 			})
 		})
@@ -270,7 +270,7 @@ func TestErrorLogsStop(t *testing.T) {
 		if bad := seen[len(seen)-2]; bad.Input != GateBad || !strings.Contains(bad.Why, "logged in a minute for blue") {
 			t.Errorf("got %v", seen)
 		}
-		w.judgeAborted(0)
+		w.checkAborted(0)
 	})
 }
 

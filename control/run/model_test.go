@@ -60,11 +60,11 @@ func (c channel) of(ch *sdk.Channel) channel {
 
 // rules lists the parts of the protocol that a variant omits.
 type rules struct {
-	noFence    bool // publishes ignore the fence
-	lazyAbort  bool // an abort that needs no change publishes nothing
-	bareAbort  bool // an abort does not open the other colour first
-	everybody  bool // a runner writes the state without a compare-and-swap
-	abortAnyAt bool // an abort is accepted after the second colour has new code
+	noFence         bool // publishes ignore the fence
+	lazyAbort       bool // an abort that needs no change publishes nothing
+	bareAbort       bool // an abort does not open the other colour first
+	unguardedWrites bool // a runner writes the state without a compare-and-swap
+	abortAnyAt      bool // an abort is accepted after the second colour has new code
 }
 
 // publish returns the next document that the store's operation for the step publishes; nil if the
@@ -207,7 +207,7 @@ func (w modelState) work(m *Machine, i int, r rules) ([]modelState, error) {
 	}
 	// There is nothing left to publish: the state advances.
 	w.runners[i] = runner{}
-	if stale && !r.everybody {
+	if stale && !r.unguardedWrites {
 		return []modelState{w}, nil
 	}
 	if step := m.Step(me.state); me.state.Status == Running && step.Kind == plan.DeployTo && w.channel.document().Stage.Of(step.Color) != sdk.Out {
@@ -381,7 +381,7 @@ func TestModelFinds(t *testing.T) {
 		"publishes without the fence":                   {noFence: true},
 		"an abort with nothing to do leaves no fence":   {lazyAbort: true},
 		"an abort does not bring the other colour in":   {bareAbort: true},
-		"the state is written without a comparison":     {everybody: true},
+		"the state is written without a comparison":     {unguardedWrites: true},
 		"an abort after the second colour has new code": {abortAnyAt: true},
 	} {
 		if n, err := explore(New(small(sdk.Blue)), r); err == nil {

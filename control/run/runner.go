@@ -85,7 +85,7 @@ func NewRunner(s *store.Store, opts ...Option) *Runner {
 func (r *Runner) withOutageRetries() *Runner {
 	p := *r
 	p.id, p.claim = rand.Text()[:8], &ownClaim{}
-	p.store = r.store.With(store.WithPatience(outageLimit))
+	p.store = r.store.With(store.WithRetryTimeout(outageLimit))
 	if p.checker == nil {
 		p.checker = &gate.Asker{Agents: p.store.Agents, Document: p.document}
 	}

@@ -55,7 +55,7 @@ func TestKilledAfterEachWrite(t *testing.T) {
 			if died = w.runUntilKilled(n); died {
 				w.runUntilKilled(math.MaxInt)
 			}
-			w.judgeCompleted(fmt.Sprintf("killed after %d writes", n))
+			w.checkCompleted(fmt.Sprintf("killed after %d writes", n))
 		})
 	}
 }
@@ -74,7 +74,7 @@ func TestKilledOften(t *testing.T) {
 				kills++
 			}
 			t.Logf("seed %d: killed %d times", seed, kills)
-			w.judgeCompleted(fmt.Sprintf("seed %d, killed %d times", seed, kills))
+			w.checkCompleted(fmt.Sprintf("seed %d, killed %d times", seed, kills))
 		})
 	}
 }
@@ -95,8 +95,8 @@ func (w *testCluster) runUntilKilled(n int) (killed bool) {
 
 var errKilled = errors.New("killed")
 
-// judgeCompleted checks that a release has ended like an undisturbed one.
-func (w *testCluster) judgeCompleted(what string) {
+// checkCompleted checks that a release has ended like an undisturbed one.
+func (w *testCluster) checkCompleted(what string) {
 	w.t.Helper()
 	rec, err := w.runner().Get(w.t.Context(), "checkout")
 	if err != nil || rec.State.Status != Completed {
@@ -143,7 +143,7 @@ func TestAbortAfterEachWrite(t *testing.T) {
 			select {
 			case rec = <-ended: // too late to abort, or nothing had begun
 			case <-aborted:
-				w.judgeAborted(n)
+				w.checkAborted(n)
 				next := GiveUp
 				if n/stride%2 == 0 {
 					next = Retry
@@ -161,13 +161,13 @@ func TestAbortAfterEachWrite(t *testing.T) {
 			default:
 				over = true // there are no more writes
 			}
-			w.judgeEnd(n, rec)
+			w.checkEnd(n, rec)
 		})
 	}
 }
 
-// judgeAborted checks the channel after an abort, and again 10 minutes later.
-func (w *testCluster) judgeAborted(n int) {
+// checkAborted checks the channel after an abort, and again 10 minutes later.
+func (w *testCluster) checkAborted(n int) {
 	w.t.Helper()
 	for range 2 {
 		doc, err := w.store().Document(w.t.Context(), "checkout")
@@ -181,8 +181,8 @@ func (w *testCluster) judgeAborted(n int) {
 	}
 }
 
-// judgeEnd checks the channel and the processes after a release.
-func (w *testCluster) judgeEnd(n int, rec *Record) {
+// checkEnd checks the channel and the processes after a release.
+func (w *testCluster) checkEnd(n int, rec *Record) {
 	w.t.Helper()
 	want := "v2"
 	if rec.State.Status == GivenUp {
@@ -229,7 +229,7 @@ func TestBackendLost(t *testing.T) {
 				t.Fatalf("seed %d, %d outages: %v, %+v", seed, outages, err, rec)
 			}
 			<-time.After(2 * time.Minute) // until the last outage is over
-			w.judgeCompleted(fmt.Sprintf("seed %d, %d outages", seed, outages))
+			w.checkCompleted(fmt.Sprintf("seed %d, %d outages", seed, outages))
 		})
 	}
 }

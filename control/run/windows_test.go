@@ -17,9 +17,9 @@ func TestStepOutlivesItsWindow(t *testing.T) {
 		say  []Input       // after the end of the window
 		want plan.Kind     // the step that waits for the next window
 	}{
-		"in the step":         {settle + 2*time.Second, nil, plan.DeployTo},
-		"in the step, paused": {settle + 2*time.Second, []Input{Pause, Resume}, plan.DeployTo},
-		"in its gates":        {settle / 2, nil, plan.Close},
+		"in the step":         {measureDelay + 2*time.Second, nil, plan.DeployTo},
+		"in the step, paused": {measureDelay + 2*time.Second, []Input{Pause, Resume}, plan.DeployTo},
+		"in its gates":        {measureDelay / 2, nil, plan.Close},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(t *testing.T, w *testCluster) {
@@ -52,7 +52,7 @@ func TestStepOutlivesItsWindow(t *testing.T) {
 				if _, err := w.runner().Run(next, "checkout"); err != nil {
 					t.Fatal(err)
 				}
-				w.judgeCompleted(name)
+				w.checkCompleted(name)
 			})
 		})
 	}

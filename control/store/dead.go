@@ -13,7 +13,7 @@ import (
 )
 
 // ErrNotMissing means that a process cannot be declared dead, because it is not missing.
-var ErrNotMissing = errors.New("no process is missed by that boot id")
+var ErrNotMissing = errors.New("no missing process has that boot id")
 
 // WithAlive sets the hosts on which processes of a service may run, by service. A missing process
 // on any other host counts as dead. This suits services in which each process has its own host

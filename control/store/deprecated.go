@@ -7,6 +7,8 @@ import (
 )
 
 // WithPatience is the former name of [WithRetryTimeout].
+//
+// Deprecated: use [WithRetryTimeout].
 func WithPatience(d time.Duration) Option { return WithRetryTimeout(d) }
 
 // Judge is the former name of [RevocationReasons].

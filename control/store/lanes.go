@@ -161,14 +161,14 @@ func (s *Store) CloseLane(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	return s.awaitLane(ctx, name, "requests are under way, or the lane is not known to be closing", func(r *sdk.Report) bool {
+	return s.awaitLane(ctx, name, "requests are in flight, or the process has not read that the lane is closing", func(r *sdk.Report) bool {
 		return r.Index < ix.Revision || slices.Contains(r.InLanes, name)
 	})
 }
 
 // RemoveLane waits until a closed lane has no processes, and removes it.
 func (s *Store) RemoveLane(ctx context.Context, name string) error {
-	err := s.awaitLane(ctx, name, "processes are there; stop them", func(r *sdk.Report) bool { return r.Identity.Lane == name })
+	err := s.awaitLane(ctx, name, "processes still run; stop them", func(r *sdk.Report) bool { return r.Identity.Lane == name })
 	if err != nil {
 		return err
 	}

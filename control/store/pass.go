@@ -48,12 +48,12 @@ func withoutGuests(cur *sdk.Channel, color sdk.Color) *sdk.Channel {
 	return dismiss(cur, func(g sdk.Guest) bool { return g.Color == color })
 }
 
-func dismiss(cur *sdk.Channel, who func(sdk.Guest) bool) *sdk.Channel {
+func dismiss(cur *sdk.Channel, subject func(sdk.Guest) bool) *sdk.Channel {
 	next := nextRevision(cur)
 	if next.Passes == nil {
 		return next
 	}
-	if next.Passes.Guests = slices.DeleteFunc(next.Passes.Guests, who); len(next.Passes.Guests) == 0 {
+	if next.Passes.Guests = slices.DeleteFunc(next.Passes.Guests, subject); len(next.Passes.Guests) == 0 {
 		next.Passes = nil
 	}
 	next.Requires = next.Needs()

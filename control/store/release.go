@@ -196,7 +196,7 @@ func (r *operation) drainAndTakeOut(ctx context.Context, color sdk.Color) error 
 		return err
 	}
 	if r.doc.Stage.Of(color) > sdk.Registered {
-		if err := r.waitFor(ctx, "messages under way arrive", r.cfg.consumeGrace); err != nil {
+		if err := r.waitFor(ctx, "in-flight messages arrive", r.cfg.consumeGrace); err != nil {
 			return err
 		}
 		next, err := HandOver(r.doc.Channel, color)

@@ -59,7 +59,7 @@ func TestRosterOutlivesItsController(t *testing.T) {
 				s := tt.resolve(w, gateway)
 				cert, err := s.Close(w.ctx, "checkout", sdk.Blue)
 				if tt.missd {
-					wait := mustFail[*WaitError](t, err, gateway, "unknown until somebody says")
+					wait := mustFail[*WaitError](t, err, gateway, "unknown until an operator declares")
 					if wait.Holds[0].Kind != Missing {
 						t.Errorf("got %v, want a process that is missing", wait.Holds)
 					}

@@ -118,8 +118,8 @@ func (p *Panel) decidedOn(w http.ResponseWriter, r *http.Request) (at int64, ok 
 	return at, true
 }
 
-// say passes a user's input to the release.
-func (p *Panel) say(w http.ResponseWriter, r *http.Request) {
+// sendInput passes a user's input to the release.
+func (p *Panel) sendInput(w http.ResponseWriter, r *http.Request) {
 	at, ok := p.decided(w, r)
 	if !ok {
 		return

@@ -124,7 +124,7 @@ func TestPlainAlert(t *testing.T) {
 	}
 }
 
-func TestWhoMaySendAlerts(t *testing.T) {
+func TestAlertPermissions(t *testing.T) {
 	with, secrets := tokens(t)
 	e := newTestPanel(t, with)
 	for secret, want := range map[string]int{"": http.StatusUnauthorized, "wrong": http.StatusUnauthorized, secrets[Viewer]: http.StatusForbidden} {
@@ -154,7 +154,7 @@ func TestAlertBeforeTheRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	looked := func() *sdk.Zero {
+	checked := func() *sdk.Zero {
 		t.Helper()
 		for range 2 { // the second round begins after the end of the first
 			e.panel.poller.get(t.Context(), since(time.Now()))
@@ -168,7 +168,7 @@ func TestAlertBeforeTheRelease(t *testing.T) {
 	send(firing, over)
 	send("resolved", over)
 	release("r1")
-	if zero := looked(); zero != nil {
+	if zero := checked(); zero != nil {
 		t.Fatalf("an alert that was over has stopped the release: %v", zero)
 	}
 	if _, err := e.store.Finish(t.Context(), "checkout"); err != nil {
@@ -176,5 +176,5 @@ func TestAlertBeforeTheRelease(t *testing.T) {
 	}
 	send(firing, lasting)
 	release("r2")
-	eventually.True(t, "the alert that lasts stops the release", func() bool { zero := looked(); return zero != nil && zero.Color == sdk.Blue })
+	eventually.True(t, "the alert that lasts stops the release", func() bool { zero := checked(); return zero != nil && zero.Color == sdk.Blue })
 }

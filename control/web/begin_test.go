@@ -101,9 +101,9 @@ func TestPanelRunsReleaseLater(t *testing.T) {
 	})
 }
 
-// say presses a button on the page of the release, confirms, and waits until the release stops
+// pressRelease presses a button on the page of the release, confirms, and waits until the release stops
 // again.
-func (e *testPanel) say(b *browser, in run.Input) {
+func (e *testPanel) pressRelease(b *browser, in run.Input) {
 	e.t.Helper()
 	rec := e.record()
 	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "confirm": {"checkout"}}
@@ -139,13 +139,13 @@ func TestReleaseByClicks(t *testing.T) {
 			t.Fatalf("the release does not end: %v", rec.Log)
 		case step.Phase == plan.Ramping && !aborted:
 			aborted = true
-			e.say(b, run.Abort)
-			e.say(b, run.Retry)
+			e.pressRelease(b, run.Abort)
+			e.pressRelease(b, run.Retry)
 			continue
 		case step.Kind == plan.Person && step.Phase != plan.Verifying:
 			e.deploy(step.Color)
 		}
-		e.say(b, run.Continue)
+		e.pressRelease(b, run.Continue)
 	}
 	doc, err := e.store.Document(t.Context(), "checkout")
 	if rec := e.record(); err != nil || rec.State.Status != run.Completed || doc.IsActive() || !aborted {

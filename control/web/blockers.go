@@ -23,10 +23,10 @@ type blocker struct {
 
 // The values of [blocker.Who].
 const (
-	whoShell    = "shell"
-	whoOperator = "operator"
-	whoAdmin    = "admin"
-	whoOwner    = "owner" // of the service
+	actorShell    = "shell"
+	actorOperator = "operator"
+	actorAdmin    = "admin"
+	actorOwner    = "owner" // of the service
 )
 
 const (
@@ -41,7 +41,7 @@ const (
 // come first.
 func blockers(c *channel, now time.Time) (all []blocker) {
 	if z := c.doc.Zero; z != nil && c.doc.IsActive() {
-		all = append(all, blocker{Kind: "zero", Details: []string{z.String()}, Who: whoOperator})
+		all = append(all, blocker{Kind: "zero", Details: []string{z.String()}, Who: actorOperator})
 	}
 	runs, since := c.doc.IsActive(), c.doc.Publish.At
 	if rec := c.release; rec != nil && !rec.State.Over() {
@@ -69,16 +69,16 @@ func releaseBlockers(c *channel, rec *run.Record, now time.Time) (all []blocker)
 		case step.Kind == plan.Person:
 			kind = "deploy"
 		}
-		all = append(all, blocker{Kind: kind, Who: whoOperator})
+		all = append(all, blocker{Kind: kind, Who: actorOperator})
 	case run.Paused, run.Failed, run.Aborted:
-		all = append(all, blocker{Kind: string(status), Who: whoOperator})
+		all = append(all, blocker{Kind: string(status), Who: actorOperator})
 	case run.Running:
 		if !rec.MayBegin(now) {
-			all = append(all, blocker{Kind: "window", Who: whoOperator})
+			all = append(all, blocker{Kind: "window", Who: actorOperator})
 		}
 	}
 	if c.unattended {
-		b := blocker{Kind: "runner", Command: "bluegreen run " + rec.Channel, Who: whoShell}
+		b := blocker{Kind: "runner", Command: "bluegreen run " + rec.Channel, Who: actorShell}
 		if c.problem != "" {
 			b.Details = []string{c.problem}
 		}
@@ -86,7 +86,7 @@ func releaseBlockers(c *channel, rec *run.Record, now time.Time) (all []blocker)
 	}
 	for _, g := range newGates(c) {
 		if g.Over == nil && g.Verdict != "" && g.Verdict != "passes" {
-			all = append(all, blocker{Kind: "gate", Subject: g.Name, Details: []string{g.Text}, Who: whoAdmin})
+			all = append(all, blocker{Kind: "gate", Subject: g.Name, Details: []string{g.Text}, Who: actorAdmin})
 		}
 	}
 	return all
@@ -98,12 +98,12 @@ func processBlockers(channel string, holds []store.Hold) (all []blocker) {
 		i := slices.IndexFunc(all, func(b blocker) bool { return b.Kind == string(h.Kind) })
 		if i < 0 {
 			i = len(all)
-			all = append(all, blocker{Kind: string(h.Kind), Who: whoOwner})
+			all = append(all, blocker{Kind: string(h.Kind), Who: actorOwner})
 			switch h.Kind {
 			case store.Missing:
-				all[i].Command, all[i].Who = "bluegreen agent dead "+channel+" "+h.Boot+" --reason '…'", whoShell
+				all[i].Command, all[i].Who = "bluegreen agent dead "+channel+" "+h.Boot+" --reason '…'", actorShell
 			case store.Differs:
-				all[i].Command, all[i].Who = "bluegreen repair "+channel, whoShell
+				all[i].Command, all[i].Who = "bluegreen repair "+channel, actorShell
 			}
 		}
 		b := &all[i]

@@ -211,8 +211,8 @@ func measures() []measured {
 	}
 }
 
-// judgement compares the new code with the old one.
-type judgement struct {
+// comparison compares the new code with the old one.
+type comparison struct {
 	samples sdk.PerColor[float64] // requests in a minute
 	enough  bool
 	same    []string // names of measures without a relevant difference
@@ -220,9 +220,9 @@ type judgement struct {
 	better  []string
 }
 
-// judge compares the loads in the same way as the gates of a release: [gate.Enough] decides
+// compareLoads compares the loads in the same way as the gates of a release: [gate.Enough] decides
 // whether there are enough requests, [gate.Compare] whether a difference is relevant.
-func judge(is sdk.PerColor[figures], newCode sdk.Color) (j judgement) {
+func compareLoads(is sdk.PerColor[figures], newCode sdk.Color) (j comparison) {
 	j.enough = true
 	for _, c := range sdk.Colors {
 		n := is.Of(c).rate * time.Minute.Seconds()
@@ -260,7 +260,7 @@ func ranked(m moment, newCode sdk.Color) []int {
 	worse, rate := make([]int, len(m.loads)), make([]float64, len(m.loads))
 	for i := 1; i < len(m.loads); i++ {
 		rows = append(rows, i)
-		j := judge(m.loads[i], newCode)
+		j := compareLoads(m.loads[i], newCode)
 		worse[i], rate[i] = len(j.worse), j.samples.Blue+j.samples.Green
 	}
 	slices.SortStableFunc(rows, func(a, b int) int {

@@ -60,7 +60,7 @@ func TestLoadsOfTheColours(t *testing.T) {
 	}
 }
 
-func TestJudgement(t *testing.T) {
+func TestComparison(t *testing.T) {
 	good := figures{rate: 10, failed: 0.001, logged: math.NaN(), p50: 0.01, p99: 0.05}
 	change := func(f func(*figures)) figures {
 		is := good
@@ -84,7 +84,7 @@ func TestJudgement(t *testing.T) {
 		{"logging, which the old code does not report", change(func(f *figures) { f.logged = 1 }), good, "same", nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			j := judge(sdk.PerColor[figures]{Blue: c.new, Green: c.old}, sdk.Blue)
+			j := compareLoads(sdk.PerColor[figures]{Blue: c.new, Green: c.old}, sdk.Blue)
 			if got := append(slices.Clone(j.worse), j.better...); j.class() != c.class || !slices.Equal(got, c.measures) {
 				t.Errorf("%s in %v, want %s in %v", j.class(), got, c.class, c.measures)
 			}

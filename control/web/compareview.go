@@ -90,7 +90,7 @@ func (v *views) loads(out *compareView, c *channel, row int, a axis) {
 	rows := ranked(last, newCode)
 	out.More = len(rows) - maxCompared
 	for _, i := range rows[:min(len(rows), maxCompared)] {
-		r := compareRow{Service: c.doc.Services[i-1], Class: judge(last.loads[i], newCode).class()}
+		r := compareRow{Service: c.doc.Services[i-1], Class: compareLoads(last.loads[i], newCode).class()}
 		if r.Said = v.say("compare.scarce"); r.Class != "few" {
 			r.Said = v.say("compare.is."+r.Class, v.color(newCode))
 		}
@@ -156,7 +156,7 @@ func (m measured) texts(is sdk.PerColor[figures]) (out sdk.PerColor[string]) {
 }
 
 // class returns the judgement as one word.
-func (j judgement) class() string {
+func (j comparison) class() string {
 	switch {
 	case !j.enough:
 		return "few"
@@ -170,7 +170,7 @@ func (j judgement) class() string {
 
 // verdict describes the differences, or says that there are too few requests for a comparison.
 func (v *views) verdict(out *compareView, is sdk.PerColor[figures], newCode sdk.Color) {
-	j := judge(is, newCode)
+	j := compareLoads(is, newCode)
 	out.Class = j.class()
 	out.Sample = v.say("compare.sample", count(j.samples.Blue), count(j.samples.Green))
 	one, other := v.color(newCode), v.color(newCode.Other())

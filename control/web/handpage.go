@@ -152,7 +152,7 @@ func (p *Panel) moveByHand(w http.ResponseWriter, r *http.Request) {
 	}
 	u := userOf(r)
 	force := u.role >= Admin && r.PostFormValue("force") != ""
-	s := p.as(u, store.WithNote(why), store.WithDecidedOn(decided), store.WithPatience(moveRetryLimit),
+	s := p.as(u, store.WithNote(why), store.WithDecidedOn(decided), store.WithRetryTimeout(moveRetryLimit),
 		store.WithForce(force), store.WithMixedVersions(r.PostFormValue("mixed") != ""))
 	err = p.begin(r.Context(), &operation{Channel: doc.Name, By: u.name, Move: &m}, s, func(ctx context.Context, s *store.Store) error {
 		return m.do(ctx, s, doc.Name, release)

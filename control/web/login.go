@@ -76,7 +76,7 @@ func (p *Panel) signOut(w http.ResponseWriter, r *http.Request) {
 	if cookie, err := r.Cookie(sessionCookie); err == nil {
 		p.sessions.end(cookie.Value)
 	}
-	p.keep(w, r, sessionCookie, "", -time.Second, http.SameSiteStrictMode)
+	p.setCookie(w, r, sessionCookie, "", -time.Second, http.SameSiteStrictMode)
 	p.audit(r, "sign-out")
 	http.Redirect(w, r, "/login", http.StatusSeeOther)
 }
@@ -89,7 +89,7 @@ func (p *Panel) beginLogin(w http.ResponseWriter, r *http.Request) {
 		p.failWith(w, r, http.StatusBadGateway, failure{Text: "error.failed", Detail: view.Line(err), Back: "/login"})
 		return
 	}
-	p.keep(w, r, loginCookie, url.QueryEscape(state)+"|"+url.QueryEscape(inside(r.FormValue("back"))), loginLife, http.SameSiteLaxMode)
+	p.setCookie(w, r, loginCookie, url.QueryEscape(state)+"|"+url.QueryEscape(inside(r.FormValue("back"))), loginLife, http.SameSiteLaxMode)
 	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
@@ -105,7 +105,7 @@ func (p *Panel) endLogin(w http.ResponseWriter, r *http.Request) {
 	if cookie, err := r.Cookie(loginCookie); err == nil {
 		value = cookie.Value
 	}
-	p.keep(w, r, loginCookie, "", -time.Second, http.SameSiteLaxMode) // its secrets are for one sign-in
+	p.setCookie(w, r, loginCookie, "", -time.Second, http.SameSiteLaxMode) // its secrets are for one sign-in
 	state, back, _ := strings.Cut(value, "|")
 	state, _ = url.QueryUnescape(state) // End refuses an invalid state
 	back, _ = url.QueryUnescape(back)

@@ -44,7 +44,7 @@ func New(s *store.Store, opts ...Option) (*Panel, error) {
 	if err != nil {
 		return nil, fmt.Errorf("panel: %w", err)
 	}
-	s = s.With(store.WithPatience(0)) // users see an outage at once and can retry
+	s = s.With(store.WithRetryTimeout(0)) // users see an outage at once and can retry
 	p := &Panel{cfg: cfg, store: s, views: all, sessions: newSessions(), limits: newLimits()}
 	p.ctx, p.stop = context.WithCancelCause(context.Background())
 	p.poller = newPoller(s, cfg)

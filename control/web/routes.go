@@ -32,7 +32,7 @@ func (p *Panel) routes() (http.Handler, error) {
 	handle("GET /channels/{channel}/services/{service}", Viewer, p.releasePage)
 	handle("GET /channels/{channel}/history", Viewer, p.historyPage)
 	handle("GET /channels/{channel}/say/{input}", Operator, p.askSay)
-	handle("POST /channels/{channel}/say/{input}", Operator, p.say)
+	handle("POST /channels/{channel}/say/{input}", Operator, p.sendInput)
 	handle("GET /channels/{channel}/override/{gate}", Admin, p.askOverride)
 	handle("POST /channels/{channel}/override/{gate}", Admin, p.override)
 	handle("GET /channels/{channel}/undo/{revision}", Admin, p.askUndo)
@@ -172,7 +172,7 @@ const preferenceLife = 365 * 24 * time.Hour
 func (p *Panel) preferences(w http.ResponseWriter, r *http.Request) {
 	for name, cookie := range map[string]string{"lang": languageCookie, "theme": themeCookie} {
 		if value := r.FormValue(name); value != "" && len(value) < 16 {
-			p.keep(w, r, cookie, url.QueryEscape(value), preferenceLife, http.SameSiteLaxMode)
+			p.setCookie(w, r, cookie, url.QueryEscape(value), preferenceLife, http.SameSiteLaxMode)
 		}
 	}
 	http.Redirect(w, r, inside(r.FormValue("back")), http.StatusSeeOther)

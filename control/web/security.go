@@ -54,7 +54,7 @@ func (p *Panel) guarded(next http.Handler) (http.Handler, error) {
 				most = maxAlerts
 			}
 			r.Body = http.MaxBytesReader(w, r.Body, most)
-			inner.ServeHTTP(w, withUser(r, p.who(r)))
+			inner.ServeHTTP(w, withUser(r, p.userOf(r)))
 		}
 	}), nil
 }

@@ -86,8 +86,8 @@ func (s *sessions) expire(now time.Time) {
 // machine.
 func (p *Panel) open() bool { return len(p.cfg.tokens) == 0 && p.cfg.login == nil }
 
-// who returns the user of a request.
-func (p *Panel) who(r *http.Request) user {
+// userOf returns the user of a request.
+func (p *Panel) userOf(r *http.Request) user {
 	if p.open() {
 		return user{p.cfg.local, Admin}
 	}
@@ -107,12 +107,12 @@ func (p *Panel) signIn(w http.ResponseWriter, r *http.Request, u user) bool {
 	if id == "" {
 		return false
 	}
-	p.keep(w, r, sessionCookie, id, sessionLife, http.SameSiteStrictMode)
+	p.setCookie(w, r, sessionCookie, id, sessionLife, http.SameSiteStrictMode)
 	return true
 }
 
-// keep sets a cookie. A negative life deletes it.
-func (p *Panel) keep(w http.ResponseWriter, r *http.Request, name, value string, life time.Duration, site http.SameSite) {
+// setCookie sets a cookie. A negative life deletes it.
+func (p *Panel) setCookie(w http.ResponseWriter, r *http.Request, name, value string, life time.Duration, site http.SameSite) {
 	http.SetCookie(w, &http.Cookie{ //nolint:gosec // Secure wherever the browser speaks TLS
 		Name: name, Value: value, Path: "/", MaxAge: int(life.Seconds()),
 		HttpOnly: true, SameSite: site, Secure: p.cfg.secure || r.TLS != nil,

@@ -138,8 +138,8 @@ func (s *suite) configListen(t *testing.T) {
 	h.waitFor(t, writer, id, "again")
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	told := slices.DeleteFunc(slices.Clone(h.all), func(content string) bool { return strings.HasSuffix(content, nudge) })
-	if want := []string{"first", "second", "", "again"}; !slices.Equal(slices.Compact(told), want) {
+	reported := slices.DeleteFunc(slices.Clone(h.all), func(content string) bool { return strings.HasSuffix(content, nudge) })
+	if want := []string{"first", "second", "", "again"}; !slices.Equal(slices.Compact(reported), want) {
 		t.Errorf("listener: got %q, want %q", h.all, want)
 	}
 }

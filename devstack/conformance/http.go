@@ -151,22 +151,22 @@ func sameAnswer(got, want string) bool {
 	if json.Unmarshal([]byte(want), &b) != nil {
 		return got == want
 	}
-	return json.Unmarshal([]byte(got), &a) == nil && reflect.DeepEqual(settled(a), settled(b))
+	return json.Unmarshal([]byte(got), &a) == nil && reflect.DeepEqual(normalize(a), normalize(b))
 }
 
-// settled replaces the values of changing fields.
-func settled(v any) any {
+// normalize replaces the values of changing fields.
+func normalize(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for k := range v {
-			v[k] = settled(v[k])
+			v[k] = normalize(v[k])
 			if slices.Contains(changing, k) {
 				v[k] = placeholder
 			}
 		}
 	case []any:
 		for i := range v {
-			v[i] = settled(v[i])
+			v[i] = normalize(v[i])
 		}
 	}
 	return v

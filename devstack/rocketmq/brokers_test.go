@@ -33,7 +33,7 @@ func TestOneBrokerDown(t *testing.T) {
 	srv := devstack.RunT(t, devstack.WithBrokers(2), devstack.WithTopic("orders", 1))
 	a, b := srv.Brokers()[0], srv.Brokers()[1]
 	h, _ := consume(t, srv, "g")
-	p := newProducer(t, srv, patience)
+	p := newProducer(t, srv, waitLimit)
 	all := 0
 	more := func() {
 		t.Helper()
@@ -76,7 +76,7 @@ func TestOneClockIsOff(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithBrokers(2), devstack.WithTopic("orders", 1))
 	a, b := srv.Brokers()[0], srv.Brokers()[1]
-	p := newProducer(t, srv, patience)
+	p := newProducer(t, srv, waitLimit)
 	b.StepClock(time.Hour)
 	for range 4 {
 		if _, err := p.SendSync(t.Context(), primitive.NewMessage("orders", []byte("x")).WithDelayTimeLevel(18)); err != nil {
@@ -116,7 +116,7 @@ func TestStateOutlivesTheServer(t *testing.T) {
 	file := devstack.WithStateFile(filepath.Join(t.TempDir(), "messages"))
 	srv := devstack.RunT(t, file, devstack.WithTopic("orders", 1))
 	h, c := consume(t, srv, "g")
-	p := newProducer(t, srv, patience)
+	p := newProducer(t, srv, waitLimit)
 	if err := send(t.Context(), p, "handled"); err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
-const patience = eventually.Limit
+const waitLimit = eventually.Limit
 
 func newProducer(t *testing.T, srv *devstack.Server, timeout time.Duration) rocketmq.Producer {
 	t.Helper()
@@ -96,7 +96,7 @@ func TestLedger(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 2), devstack.WithGroup("idle"))
 	h, c := consume(t, srv, "g")
-	if err := send(t.Context(), newProducer(t, srv, patience), "a"); err != nil {
+	if err := send(t.Context(), newProducer(t, srv, waitLimit), "a"); err != nil {
 		t.Fatal(err)
 	}
 	eventually.True(t, "handled", func() bool { return h.of("a") == 1 })
@@ -164,7 +164,7 @@ func TestCutOnAnswer(t *testing.T) {
 func TestRefusedRequests(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
-	p := newProducer(t, srv, patience)
+	p := newProducer(t, srv, waitLimit)
 	srv.RefuseRequests(devstack.Send, -1, devstack.NoPermission)
 	if err := send(t.Context(), p, "a"); err == nil || !strings.Contains(err.Error(), "CODE: 16") {
 		t.Errorf("got %v, want the refusal", err)
@@ -181,7 +181,7 @@ func TestRefusedRequests(t *testing.T) {
 func TestStalledAnswer(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
-	p := newProducer(t, srv, patience)
+	p := newProducer(t, srv, waitLimit)
 	srv.Stall(devstack.Send, time.Hour)
 	done := make(chan error, 1)
 	go func() { done <- send(t.Context(), p, "a") }()
@@ -200,7 +200,7 @@ func TestStalledAnswer(t *testing.T) {
 func TestControl(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
-	p := newProducer(t, srv, patience)
+	p := newProducer(t, srv, waitLimit)
 	srv.Control(devstack.Send, func(r devstack.Request) devstack.Verdict {
 		return devstack.Verdict{Refuse: string(r.Body) == "bad", Code: devstack.SystemError, Remark: "no " + r.Code.String()}
 	})
@@ -228,7 +228,7 @@ func TestHiddenGroupIsSilent(t *testing.T) {
 		return devstack.Verdict{}
 	})
 	h, _ := consume(t, srv, "g") // starts without an error
-	if err := send(t.Context(), newProducer(t, srv, patience), "a"); err != nil {
+	if err := send(t.Context(), newProducer(t, srv, waitLimit), "a"); err != nil {
 		t.Fatal(err)
 	}
 	beats.Wait() // the client has asked for the members and received none
@@ -243,7 +243,7 @@ func TestRestartKeepsMessages(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 2))
 	h, _ := consume(t, srv, "g")
-	p := newProducer(t, srv, patience)
+	p := newProducer(t, srv, waitLimit)
 	if err := send(t.Context(), p, "before"); err != nil {
 		t.Fatal(err)
 	}

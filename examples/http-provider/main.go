@@ -30,7 +30,7 @@ const (
 // Limits of the demonstration.
 const (
 	silence   = time.Second      // how long the drained colour is observed
-	patience  = 30 * time.Second // for steps that should take less than a second
+	waitLimit = 30 * time.Second // for steps that should take less than a second
 	runLimit  = 2 * time.Minute
 	stopLimit = 20 * time.Second
 )
@@ -122,7 +122,7 @@ func play(ctx context.Context, out io.Writer, operator *operator, servers sdk.Pe
 
 // reached waits until each of the servers has answered another request.
 func reached(ctx context.Context, servers ...*server) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitLimit)
 	defer cancel()
 	for _, s := range servers {
 		for before := s.served(); s.served() == before; {

@@ -37,7 +37,7 @@ var chain = []string{gateway, "cart", "order", "stock"}
 
 const (
 	runLimit  = 2 * time.Minute
-	patience  = 30 * time.Second // for steps that should take less than a second
+	waitLimit = 30 * time.Second // for steps that should take less than a second
 	stopLimit = 20 * time.Second
 )
 
@@ -99,7 +99,7 @@ func (d *demo) baseline() error {
 		return err
 	}
 	d.stops = append(d.stops, rules.Close)
-	d.store = store.New(rules, store.WithAuthor("lead"), store.WithPoll(50*time.Millisecond), store.WithTimeout(patience))
+	d.store = store.New(rules, store.WithAuthor("lead"), store.WithPoll(50*time.Millisecond), store.WithTimeout(waitLimit))
 	if err := errors.Join(d.store.SetJitter(d.ctx, 0), d.store.SetLaneHeader(d.ctx, header)); err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (d *demo) end() error {
 // expect repeats a request until the answer is as expected, because callers need a moment to see a
 // new instance.
 func (d *demo) expect(what, lane, want string) error {
-	ctx, cancel := context.WithTimeout(d.ctx, patience)
+	ctx, cancel := context.WithTimeout(d.ctx, waitLimit)
 	defer cancel()
 	for {
 		got, err := d.running[gateway+"@"].ask(ctx, lane)

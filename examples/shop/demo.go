@@ -25,7 +25,7 @@ const plainRate = 20
 // demo is one run of the release with all its parts.
 type demo struct {
 	backend *backend
-	fleet   *fleet
+	fleet   *processGroup
 	collect *tally.Collector
 	view    *view
 	pace    pace
@@ -58,7 +58,7 @@ func runDemo(ctx context.Context, cancel context.CancelCauseFunc, o options) (v 
 		d.pace = fast
 	}
 	if o.nacos != "" {
-		d.pace = d.pace.besideServers()
+		d.pace = d.pace.forRealServers()
 	}
 	base := childSpec{
 		Nacos: b.addr, NameServer: b.nameServer, RulesGroup: b.rulesGroup, RegistryGroup: b.registryGroup,
@@ -70,12 +70,12 @@ func runDemo(ctx context.Context, cancel context.CancelCauseFunc, o options) (v 
 	if err != nil {
 		return v, err
 	}
-	began, judged := time.Now(), false
+	began, evaluated := time.Now(), false
 	judge := func(finished error) {
-		if judged {
+		if evaluated {
 			return
 		}
-		judged = true
+		evaluated = true
 		if cause := context.Cause(ctx); cause != nil {
 			finished = cause
 		}
@@ -107,7 +107,7 @@ func (d *demo) release(ctx context.Context, steps []step, over func()) (err erro
 			return err
 		}
 		defer func() { _ = p.close() }()
-		d.view.say("the panel is at " + p.address)
+		d.view.showMessage("the panel is at " + p.address)
 	}
 	defer func() { err = errors.Join(err, d.fleet.stopAll()) }()
 	if err := prepareMessages(ctx, brokers); err != nil {
@@ -143,7 +143,7 @@ func (d *demo) release(ctx context.Context, steps []step, over func()) (err erro
 	wg.Go(func() { l.run(loading) })
 	defer wg.Wait()
 	defer endLoad()
-	play := &director{store: operator, fleet: d.fleet, collect: d.collect, pace: d.pace, tell: d.view.step, fullLoad: l.full.Store}
+	play := &director{store: operator, fleet: d.fleet, collect: d.collect, pace: d.pace, onStep: d.view.step, fullLoad: l.full.Store}
 	if err := play.prepare(ctx); err != nil {
 		return fmt.Errorf("prepare: %w", err)
 	}
@@ -168,7 +168,7 @@ func (d *demo) release(ctx context.Context, steps []step, over func()) (err erro
 	}
 	d.view.close()
 	over()
-	d.view.say("the shop stays up for the panel; interrupt to stop")
+	d.view.showMessage("the shop stays up for the panel; interrupt to stop")
 	<-ctx.Done()
 	return nil
 }

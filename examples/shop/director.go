@@ -15,10 +15,10 @@ import (
 
 // Time limits and intervals of the director.
 const (
-	sampleLimit = 90 * time.Second
-	faultLimit  = 30 * time.Second
-	faultsShown = 10 // number of wrong orders after which the operator aborts
-	lookEvery   = 20 * time.Millisecond
+	sampleLimit   = 90 * time.Second
+	faultLimit    = 30 * time.Second
+	faultsShown   = 10 // number of wrong orders after which the operator aborts
+	checkInterval = 20 * time.Millisecond
 )
 
 // jitter is the maximum delay of registry writes and reports. It is small because there are few
@@ -32,10 +32,10 @@ var financeShare = split(30, 70)
 // it to the collector, which measures the actual one.
 type director struct {
 	store   *store.Store
-	fleet   *fleet
+	fleet   *processGroup
 	collect *tally.Collector
 	pace    pace
-	tell    func(n, of int, s step) // called when a step begins
+	onStep  func(n, of int, s step) // called when a step begins
 	// fullLoad switches between the full and the idle request rate. The full rate is only needed
 	// while requests are measured.
 	fullLoad func(bool)
@@ -124,7 +124,7 @@ var accepted = plan.Step{Phase: plan.Verifying, Kind: plan.Person, Color: sdk.Bl
 // begin reports the start of a step to the collector.
 func (d *director) begin(ctx context.Context) error {
 	s := d.step()
-	d.tell(d.now+1, len(d.steps), s)
+	d.onStep(d.now+1, len(d.steps), s)
 	switch s.do {
 	case open:
 		d.collect.Reopened(shop, s.color, time.Now())
@@ -138,7 +138,7 @@ func (d *director) begin(ctx context.Context) error {
 		return d.begin(ctx)
 	case abort:
 		d.collect.Aborting(time.Now())
-		return d.say(ctx, run.Abort, "orders are too cheap")
+		return d.announce(ctx, run.Abort, "orders are too cheap")
 	case finish:
 		d.collect.Watch(shop, false)
 	}
@@ -165,14 +165,14 @@ func (d *director) done(ctx context.Context) error {
 	d.now++
 	switch {
 	case s.do == abort:
-		return d.say(ctx, run.Retry, "with the hotfix")
+		return d.announce(ctx, run.Retry, "with the hotfix")
 	case s.person && d.step().do != watch:
-		return d.say(ctx, run.Continue, "")
+		return d.announce(ctx, run.Continue, "")
 	}
 	return nil
 }
 
-func (d *director) say(ctx context.Context, in run.Input, why string) error {
+func (d *director) announce(ctx context.Context, in run.Input, why string) error {
 	_, err := d.runner.Say(ctx, shop, in, why)
 	return err
 }
@@ -205,7 +205,7 @@ func (d *director) endSample(ctx context.Context, channel string) error {
 func (d *director) await(ctx context.Context, limit time.Duration, what string, holds func() bool) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("waited %v for %s", limit, what))
 	defer cancel()
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
 	for !holds() {
 		select {

@@ -12,8 +12,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// fleet contains all children of the demo.
-type fleet struct {
+// processGroup contains all children of the demo.
+type processGroup struct {
 	exe    string
 	base   childSpec // common configuration of all children
 	on     func(*process, event)
@@ -24,12 +24,12 @@ type fleet struct {
 	port  int
 }
 
-func newFleet(exe string, base childSpec, on func(*process, event), broken context.CancelCauseFunc) *fleet {
-	return &fleet{exe: exe, base: base, on: on, broken: broken, port: firstPort}
+func newFleet(exe string, base childSpec, on func(*process, event), broken context.CancelCauseFunc) *processGroup {
+	return &processGroup{exe: exe, base: base, on: on, broken: broken, port: firstPort}
 }
 
 // start starts one child on a free port.
-func (f *fleet) start(role, service string, color sdk.Color, version string) (*process, error) {
+func (f *processGroup) start(role, service string, color sdk.Color, version string) (*process, error) {
 	spec := f.base
 	spec.Role, spec.Service = role, service
 	if role != rolePlain {
@@ -57,7 +57,7 @@ func (f *fleet) start(role, service string, color sdk.Color, version string) (*p
 
 // startServices starts the processes of all matching services and colours, and waits until they
 // serve.
-func (f *fleet) startServices(ctx context.Context, match func(service, sdk.Color) bool, version string) error {
+func (f *processGroup) startServices(ctx context.Context, match func(service, sdk.Color) bool, version string) error {
 	var started []*process
 	for _, s := range services {
 		for _, color := range s.colorsOf() {
@@ -92,7 +92,7 @@ func waitReady(ctx context.Context, procs ...*process) error {
 }
 
 // deploy replaces all processes of one colour of a channel with processes of another version.
-func (f *fleet) deploy(ctx context.Context, channel string, color sdk.Color, version string) error {
+func (f *processGroup) deploy(ctx context.Context, channel string, color sdk.Color, version string) error {
 	match := func(s service, c sdk.Color) bool { return s.channel == channel && c == color }
 	if err := f.stop(func(p *process) bool {
 		return p.spec.Role == roleService && slices.ContainsFunc(services, func(s service) bool {
@@ -105,7 +105,7 @@ func (f *fleet) deploy(ctx context.Context, channel string, color sdk.Color, ver
 }
 
 // stop stops all matching children at the same time and waits for them.
-func (f *fleet) stop(match func(*process) bool) error {
+func (f *processGroup) stop(match func(*process) bool) error {
 	f.mu.Lock()
 	var ending []*process
 	f.procs = slices.DeleteFunc(f.procs, func(p *process) bool {
@@ -127,7 +127,7 @@ func (f *fleet) stop(match func(*process) bool) error {
 
 // stopAll stops the callers before the services, so that no call fails. The service that runs the
 // job is also a caller.
-func (f *fleet) stopAll() error {
+func (f *processGroup) stopAll() error {
 	return errors.Join(
 		f.stop(func(p *process) bool { return p.spec.Role != roleService || p.spec.Service == settler }),
 		f.stop(func(*process) bool { return true }),
@@ -135,7 +135,7 @@ func (f *fleet) stopAll() error {
 }
 
 // list returns the running children.
-func (f *fleet) list() []*process {
+func (f *processGroup) list() []*process {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.Clone(f.procs)
@@ -149,7 +149,7 @@ const (
 )
 
 // freePort returns an unused loopback port, and a different one on each call.
-func (f *fleet) freePort() (int, error) {
+func (f *processGroup) freePort() (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for ; f.port < lastPort; f.port++ {

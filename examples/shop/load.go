@@ -14,9 +14,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 )
 
-// maxUnderWay is the maximum number of in-flight requests. If it is reached, the load waits. This
+// maxInFlight is the maximum number of in-flight requests. If it is reached, the load waits. This
 // does not happen in a normal run.
-const maxUnderWay = 256
+const maxInFlight = 256
 
 // load sends requests to the gateway at the rate of its pace, without waiting for the answers.
 type load struct {
@@ -33,7 +33,7 @@ func newLoad(port int, pace pace, collect *tally.Collector) *load {
 		pace: pace, collect: collect,
 		client: &http.Client{
 			Timeout:   (retries + 1) * callTimeout * 2,
-			Transport: &http.Transport{MaxIdleConnsPerHost: maxUnderWay},
+			Transport: &http.Transport{MaxIdleConnsPerHost: maxInFlight},
 		},
 	}
 }
@@ -43,7 +43,7 @@ func (l *load) run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer l.client.CloseIdleConnections()
 	defer wg.Wait()
-	places := make(chan struct{}, maxUnderWay)
+	places := make(chan struct{}, maxInFlight)
 	tick := time.NewTicker(max(time.Millisecond, time.Second/time.Duration(l.pace.rate)))
 	defer tick.Stop()
 	sent, due, last := 0, 0.0, time.Now()

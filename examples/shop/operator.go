@@ -33,7 +33,7 @@ func openOperator(b *backend, published func(time.Time), on func(store.Event)) (
 	}
 	s := store.New(watched{n, published},
 		store.WithAuthor("examples/shop"), store.WithReplicas(replicas), store.WithPoll(pollEvery),
-		store.WithSettle(settleTime), store.WithQuiet(quietTime), store.WithTimeout(waitLimit), store.WithPatience(waitLimit), store.WithObserver(on))
+		store.WithSettle(settleTime), store.WithQuiet(quietTime), store.WithTimeout(waitLimit), store.WithRetryTimeout(waitLimit), store.WithObserver(on))
 	return s, n.Close, nil
 }
 

@@ -136,10 +136,10 @@ var (
 	fast   = pace{rate: 600, idle: 200, every: 14, roots: 2000, hold: 0, settle: 5 * time.Second}
 )
 
-// besideServers returns a slower pace for runs with real servers. They probably run on the same
+// forRealServers returns a slower pace for runs with real servers. They probably run on the same
 // machine and need much more CPU time than those in the process. Its samples are smaller: callers
 // compute the split, so it does not depend on the servers.
-func (p pace) besideServers() pace {
+func (p pace) forRealServers() pace {
 	p.rate, p.idle, p.roots = 100, 20, 300
 	p.settle = 15 * time.Second
 	return p

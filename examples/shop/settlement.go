@@ -45,7 +45,7 @@ func installSettlement(l *link, spec childSpec, below map[string]*stub, report *
 // settle returns the business logic of a shard. It only needs to pass its context on: its calls
 // then stay on the colour of this process. The reports are for the checks of the demo.
 func settle(version string, below map[string]*stub, report *reporter) job.Func {
-	return func(ctx context.Context, item job.Item) error {
+	return func(ctx context.Context, item job.Shard) error {
 		run := tally.Run{Entry: joblog.Entry{
 			At: time.Now(), Job: item.Job, Item: item.Number, Fire: item.Fire, Token: item.Token, Cause: string(item.Cause),
 		}}

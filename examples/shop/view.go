@@ -89,8 +89,8 @@ func (v *view) close() {
 	v.live = false
 }
 
-// say shows a message that is not an event of the run.
-func (v *view) say(text string) {
+// showMessage shows a message that is not an event of the run.
+func (v *view) showMessage(text string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if !v.live {
@@ -117,18 +117,18 @@ func (v *view) step(n, of int, s step) {
 // event shows an event of the operator.
 func (v *view) event(e store.Event) {
 	if _, waiting := e.(store.Waiting); !waiting || v.live || v.demo.fleet.base.Verbose {
-		v.tell(e.String())
+		v.showEvent(e.String())
 	}
 }
 
 // handover shows the progress of the consumer group migration.
 func (v *view) handover(e handover.Event) {
 	if _, published := e.(handover.Published); published {
-		v.tell("messages: " + e.String())
+		v.showEvent("messages: " + e.String())
 	}
 }
 
-func (v *view) tell(text string) {
+func (v *view) showEvent(text string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if !v.live {

@@ -18,7 +18,7 @@ const channel = "shop"
 func drain(t *testing.T, n *network) {
 	w := newTestService(t, program{Service: "drained", Address: n.addr, Every: 15 * time.Second, Items: 8, Takes: 10 * time.Second})
 	operator := store.New(rulestest.Open(t, n.addr, w.base.group()), store.WithAuthor("test"), store.WithPoll(250*time.Millisecond),
-		store.WithReplicas(map[string]int{w.base.Service: 2}), store.WithSettle(time.Second), store.WithQuiet(2*time.Second), store.WithTimeout(patience))
+		store.WithReplicas(map[string]int{w.base.Service: 2}), store.WithSettle(time.Second), store.WithQuiet(2*time.Second), store.WithTimeout(waitLimit))
 	w.eventually("the operator reaches Nacos", func([]joblog.Entry) bool {
 		_, err := operator.Index(t.Context())
 		return err == nil

@@ -20,9 +20,9 @@ func TestMain(m *testing.M) {
 	os.Exit(loopback.Main(m, nacos.Prepare))
 }
 
-// patience is the timeout for waits until a lease expires, which alone takes up to a minute and a
+// waitLimit is the timeout for waits until a lease expires, which alone takes up to a minute and a
 // half.
-const patience = eventually.Limit + 90*time.Second
+const waitLimit = eventually.Limit + 90*time.Second
 
 // TestJobs runs most cases in parallel, each with a separate service, because they mostly wait for
 // leases to expire.

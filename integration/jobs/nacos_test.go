@@ -120,7 +120,7 @@ func manyItems(t *testing.T, n *network) {
 // written returns the number of writes of a document from its history in Nacos.
 func written(t *testing.T, server *nacos.Server, group, id string) int {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitLimit)
 	defer cancel()
 	query := url.Values{"dataId": {id}, "groupName": {group}, "pageNo": {"1"}, "pageSize": {"1"}}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+server.Addr()+"/nacos/v3/admin/cs/history/list?"+query.Encode(), nil)

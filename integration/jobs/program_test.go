@@ -103,7 +103,7 @@ func (p *program) main() error {
 		return err
 	}
 	client.OnShutdown(sdk.StopClients, "jobs", shared.Close)
-	run := func(it context.Context, item job.Item) error { return p.run(it, ctx.Done(), log, item) }
+	run := func(it context.Context, item job.Shard) error { return p.run(it, ctx.Done(), log, item) }
 	j, err := job.New(tracing.New(client), jobName, p.schedule(), p.Items, run, p.options(shared)...)
 	if err != nil {
 		return err
@@ -134,7 +134,7 @@ func ready(ctx context.Context, j *job.Job) bool {
 }
 
 // run is the function of the job. It returns early when the process stops.
-func (p *program) run(ctx context.Context, leaving <-chan struct{}, log *joblog.File, it job.Item) error {
+func (p *program) run(ctx context.Context, leaving <-chan struct{}, log *joblog.File, it job.Shard) error {
 	e := joblog.Entry{
 		At: time.Now(), Job: it.Job, Item: it.Number, Fire: it.Fire, Token: it.Token, Process: p.Name,
 		Color: it.Color.String(), Cause: string(it.Cause),

@@ -90,7 +90,7 @@ func (w *testService) start(name string, color sdk.Color, change ...func(*progra
 // ready waits until all processes know their shards and the other processes.
 func (w *testService) ready() {
 	w.t.Helper()
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(w.t.Context(), waitLimit)
 	defer cancel()
 	for name, p := range w.processes {
 		if _, err := p.WaitLine(ctx, readyLine); err != nil {
@@ -152,14 +152,14 @@ func (w *testService) entries() []joblog.Entry {
 // eventually polls until a condition holds.
 func (w *testService) eventually(what string, ok func([]joblog.Entry) bool) {
 	w.t.Helper()
-	limit := time.NewTimer(patience)
+	limit := time.NewTimer(waitLimit)
 	defer limit.Stop()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for !ok(w.entries()) {
 		select {
 		case <-limit.C:
-			w.t.Fatalf("not within %v: %s\nit would be said: %q", patience, what, w.judge().Problems)
+			w.t.Fatalf("not within %v: %s\nit would be said: %q", waitLimit, what, w.judge().Problems)
 		case <-tick.C:
 		}
 	}
@@ -168,7 +168,7 @@ func (w *testService) eventually(what string, ok func([]joblog.Entry) bool) {
 // ask requests a run of all shards in addition to the schedule, and returns its trigger time.
 func (w *testService) ask() time.Time {
 	w.t.Helper()
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(w.t.Context(), waitLimit)
 	defer cancel()
 	note := job.NoteOf("test", "") // a repeated request for the same time starts only one run
 	for err := w.admin.Run(ctx, jobName, note); err != nil; err = w.admin.Run(ctx, jobName, note) {

@@ -24,7 +24,7 @@ import (
 const guarded = "load-guarded"
 
 // plain registers an instance with a client that does not follow the rules, like a Java provider.
-func (f *fleet) plain(ip string, metadata map[string]string) (deregister func(), register func()) {
+func (f *processGroup) plain(ip string, metadata map[string]string) (deregister func(), register func()) {
 	f.t.Helper()
 	c, err := f.open(f.config())
 	if err != nil {
@@ -49,7 +49,7 @@ func (f *fleet) plain(ip string, metadata map[string]string) (deregister func(),
 
 // batch registers two blue ports in one request, in another cluster than DEFAULT. The returned
 // function registers them again with another weight.
-func (f *fleet) batch(ip string) (register func(weight float64)) {
+func (f *processGroup) batch(ip string) (register func(weight float64)) {
 	f.t.Helper()
 	c, err := f.open(f.config())
 	if err != nil {
@@ -73,7 +73,7 @@ func (f *fleet) batch(ip string) (register func(weight float64)) {
 }
 
 // seen returns the addresses that a caller receives.
-func (f *fleet) seen(watch func() ([]model.Instance, error)) (ips []string) {
+func (f *processGroup) seen(watch func() ([]model.Instance, error)) (ips []string) {
 	list, err := watch()
 	if err != nil {
 		return nil
@@ -90,7 +90,7 @@ func (f *fleet) seen(watch func() ([]model.Instance, error)) (ips []string) {
 // second cluster.
 func TestGuardedServiceFollows(t *testing.T) {
 	t.Parallel()
-	f := &fleet{t: t, server: nacos.Shared(t)}
+	f := &processGroup{t: t, server: nacos.Shared(t)}
 	deregister, register := f.plain("10.0.0.1", map[string]string{"side": "blue", "weight": "0"})
 	f.plain("10.0.0.2", map[string]string{"side": "green", "weight": "0"})
 	registerBatch := f.batch("10.0.0.3")
@@ -157,7 +157,7 @@ func TestGuardedServiceFollows(t *testing.T) {
 
 // release restores the instances. The long form uses the command, which also waits until Nacos has
 // forgotten the edits.
-func (f *fleet) release(api *guard.Admin) {
+func (f *processGroup) release(api *guard.Admin) {
 	t := f.t
 	t.Helper()
 	if soak.On() {
@@ -183,7 +183,7 @@ func (f *fleet) release(api *guard.Admin) {
 }
 
 // guard starts one guard for each colour.
-func (f *fleet) guard(api *guard.Admin) (guards []*guard.Guard) {
+func (f *processGroup) guard(api *guard.Admin) (guards []*guard.Guard) {
 	f.t.Helper()
 	for _, color := range sdk.Colors {
 		c, err := sdk.NewClient(sdk.Identity{Service: guarded, Color: color}, f.rules, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
@@ -204,7 +204,7 @@ func (f *fleet) guard(api *guard.Admin) (guards []*guard.Guard) {
 }
 
 // publishStage publishes the stage and the share of blue.
-func (f *fleet) publishStage(blue sdk.Stage, share int) {
+func (f *processGroup) publishStage(blue sdk.Stage, share int) {
 	f.t.Helper()
 	f.put(&sdk.Channel{
 		Name: "guarded", Services: []string{guarded}, Share: sdk.PerColor[int]{Blue: share, Green: 1},

@@ -88,8 +88,8 @@ func (r currentReader) Instances(group, service string) ([]model.Instance, error
 	return list, nil
 }
 
-// fleet contains the processes of one service on one Nacos.
-type fleet struct {
+// processGroup contains the processes of one service on one Nacos.
+type processGroup struct {
 	t       *testing.T
 	server  *nacos.Server
 	rules   *sdk.MemorySource
@@ -99,14 +99,14 @@ type fleet struct {
 	rev     int64
 }
 
-func (f *fleet) config() ([]constant.ServerConfig, constant.ClientConfig) {
+func (f *processGroup) config() ([]constant.ServerConfig, constant.ClientConfig) {
 	return []constant.ServerConfig{*constant.NewServerConfig(f.server.Host(), uint64(f.server.Port()))}, constant.ClientConfig{
 		TimeoutMs: uint64(eventually.Limit.Milliseconds()), NotLoadCacheAtStart: true, UpdateCacheWhenEmpty: true, LogLevel: "error", UpdateThreadNum: 1,
 		LogDir: tempdir.New(f.t), CacheDir: tempdir.New(f.t), DisableUseSnapShot: true,
 	}
 }
 
-func (f *fleet) open(servers []constant.ServerConfig, client constant.ClientConfig) (naming_client.INamingClient, error) {
+func (f *processGroup) open(servers []constant.ServerConfig, client constant.ClientConfig) (naming_client.INamingClient, error) {
 	c, err := clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &client, ServerConfigs: servers})
 	if err == nil {
 		f.t.Cleanup(func() { naming.OneByOne(c.CloseClient) })
@@ -114,9 +114,9 @@ func (f *fleet) open(servers []constant.ServerConfig, client constant.ClientConf
 	return c, err
 }
 
-func newFleet(t *testing.T) *fleet {
+func newFleet(t *testing.T) *processGroup {
 	t.Helper()
-	f := &fleet{t: t, server: nacos.Shared(t)}
+	f := &processGroup{t: t, server: nacos.Shared(t)}
 	var err error
 	// Use rules in memory. Other tests measure the delivery of rules, and a connection to Nacos can
 	// read a document at most five times per second.
@@ -141,7 +141,7 @@ func newFleet(t *testing.T) *fleet {
 }
 
 // start starts one process. It runs in a goroutine, where t.Fatal is not allowed.
-func (f *fleet) start(i int) {
+func (f *processGroup) start(i int) {
 	id := sdk.Identity{Service: service, Color: sdk.Colors[i%2], Host: "host", PID: i + 1}
 	client, err := sdk.NewClient(id, f.rules, sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""))
 	if err != nil {
@@ -169,14 +169,14 @@ func (f *fleet) start(i int) {
 }
 
 // publish publishes the share and the maximum delay of writes.
-func (f *fleet) publish(blue, green int, jitter time.Duration) {
+func (f *processGroup) publish(blue, green int, jitter time.Duration) {
 	f.t.Helper()
 	f.put(&sdk.Channel{
 		Name: "load", Services: []string{service}, Share: sdk.PerColor[int]{Blue: blue, Green: green}, Stage: sdk.Both(sdk.Full),
 	}, jitter)
 }
 
-func (f *fleet) put(ch *sdk.Channel, jitter time.Duration) {
+func (f *processGroup) put(ch *sdk.Channel, jitter time.Duration) {
 	f.t.Helper()
 	f.rev++
 	ch.APIVersion, ch.Revision, ch.State, ch.WhenEmpty = sdk.APIVersion, f.rev, sdk.Active, sdk.UseOther
@@ -195,7 +195,7 @@ func (f *fleet) put(ch *sdk.Channel, jitter time.Duration) {
 }
 
 // subscribe adds subscribers of the service.
-func (f *fleet) subscribe() {
+func (f *processGroup) subscribe() {
 	for range subscribers {
 		c, err := f.open(f.config())
 		if err != nil {
@@ -208,7 +208,7 @@ func (f *fleet) subscribe() {
 	}
 }
 
-func (f *fleet) writes() []time.Time {
+func (f *processGroup) writes() []time.Time {
 	var all []time.Time
 	for _, c := range f.naming {
 		all = append(all, c.all()...)
@@ -218,7 +218,7 @@ func (f *fleet) writes() []time.Time {
 }
 
 // logged counts the lines that name the service in a log of the server.
-func (f *fleet) logged(file, what string) int {
+func (f *processGroup) logged(file, what string) int {
 	f.t.Helper()
 	b, err := os.ReadFile(filepath.Join(f.server.Home(), "logs", file))
 	if err != nil {
@@ -274,7 +274,7 @@ func TestOneWritePerRecord(t *testing.T) {
 }
 
 // follows reports whether all records on the server match the share.
-func (f *fleet) follows(blue, green int) bool {
+func (f *processGroup) follows(blue, green int) bool {
 	list, err := f.server.AdminList(f.t.Context(), "DEFAULT_GROUP", service)
 	if err != nil || len(list) != processes {
 		return false
@@ -293,7 +293,7 @@ func (f *fleet) follows(blue, green int) bool {
 
 // awaitChecked waits until each process has compared its record with the registry three times
 // without another write, and the server has logged all writes.
-func (f *fleet) awaitChecked() {
+func (f *processGroup) awaitChecked() {
 	f.t.Helper()
 	for _, c := range f.naming {
 		eventually.True(f.t, "no more writes", func() bool {

@@ -125,10 +125,10 @@ func (w *testSubscriber) startChild(name string, color sdk.Color) {
 	for id := range cfg.Documents {
 		_, err := w.rules.Watch(id, func(doc string) { c.put(id, doc) })
 		do(w.t, err)
-		for told := false; !told; { // notify all watchers again if the document has changed since
+		for reported := false; !reported; { // notify all watchers again if the document has changed since
 			doc, err := w.rules.Load(w.t.Context(), id)
 			do(w.t, err)
-			told = doc == "" || w.rules.Publish(w.t.Context(), id, doc, doc) == nil
+			reported = doc == "" || w.rules.Publish(w.t.Context(), id, doc, doc) == nil
 		}
 	}
 	w.add(name, c)

@@ -25,7 +25,7 @@ func TestAdoptionInEachMode(t *testing.T) {
 // step, all callers with a random load balancer must call all providers equally often. With a
 // round-robin balancer, Dubbo calls only one of several instances with weight 0, which is the
 // weight that dubbo-go registers.
-func (f *fleet) adopt(t *testing.T, calls int) {
+func (f *processGroup) adopt(t *testing.T, calls int) {
 	t.Helper()
 	callers := slices.DeleteFunc(slices.Clone(f.callers), func(c *caller) bool { return c.balancer != "random" })
 	for _, mode := range f.discovery {

@@ -52,7 +52,7 @@ func (s ruleStep) part() float64 { return s.blue / (s.blue + s.green) }
 
 // followRules measures how callers react to the rules. Each step changes the record of only one
 // provider, and changes it so much that a few calls show whether a caller has received it.
-func (f *fleet) followRules(t *testing.T) {
+func (f *processGroup) followRules(t *testing.T) {
 	t.Helper()
 	rules := rulestest.New(t, f.server.Addr(), f.service)
 	publish := func(s ruleStep) {
@@ -87,7 +87,7 @@ func (f *fleet) followRules(t *testing.T) {
 }
 
 // describe takes one sample and returns the text for the table.
-func (f *fleet) describe(t *testing.T, c *caller, s ruleStep, onPage string) string {
+func (f *processGroup) describe(t *testing.T, c *caller, s ruleStep, onPage string) string {
 	t.Helper()
 	n := f.count(t, c, sample)[0]
 	t.Logf("%s: %s: %d of %d calls on blue", c.name(), s.column, n, sample)
@@ -102,7 +102,7 @@ func (f *fleet) describe(t *testing.T, c *caller, s ruleStep, onPage string) str
 }
 
 // measure evaluates the calls of all callers and adds a column to the table.
-func (f *fleet) measure(t *testing.T, table *table, column string, judge func(part float64) string) {
+func (f *processGroup) measure(t *testing.T, table *table, column string, judge func(part float64) string) {
 	t.Helper()
 	since := time.Now()
 	<-time.After(settle)
@@ -121,7 +121,7 @@ func (f *fleet) measure(t *testing.T, table *table, column string, judge func(pa
 }
 
 // count makes calls and returns how many each provider gets. No call may fail.
-func (f *fleet) count(t *testing.T, c *caller, calls int) (counts []int) {
+func (f *processGroup) count(t *testing.T, c *caller, calls int) (counts []int) {
 	t.Helper()
 	got, failed := c.call(t, calls)
 	if failed > 0 {

@@ -55,7 +55,7 @@ func fields(now time.Time) []field {
 
 // apply edits all records of the providers, like an operator in the console, and waits until
 // subscribers have received the change.
-func (f *fleet) apply(t *testing.T, fd field, first, second *dubbotest.Node) {
+func (f *processGroup) apply(t *testing.T, fd field, first, second *dubbotest.Node) {
 	t.Helper()
 	want := map[int]nacos.Instance{}
 	for _, name := range f.names {

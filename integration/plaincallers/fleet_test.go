@@ -29,8 +29,8 @@ var (
 	balancers = []string{"random", "roundrobin"}
 )
 
-// fleet contains the providers of one service and callers of all kinds.
-type fleet struct {
+// processGroup contains the providers of one service and callers of all kinds.
+type processGroup struct {
 	server         *nacos.Server
 	service, iface string   // the service's name is also the group of its rules
 	mode           string   // of registration
@@ -42,10 +42,10 @@ type fleet struct {
 }
 
 // newFleet starts providers and callers without the SDK.
-func newFleet(t *testing.T, mode string, providers int) *fleet {
+func newFleet(t *testing.T, mode string, providers int) *processGroup {
 	t.Helper()
 	id := "n" + strings.ToLower(rand.Text()[:8])
-	f := &fleet{server: nacos.Shared(t), service: "plain-" + id, iface: "bluegreen." + id + ".Order", mode: mode}
+	f := &processGroup{server: nacos.Shared(t), service: "plain-" + id, iface: "bluegreen." + id + ".Order", mode: mode}
 	for i, name := range []string{"providers:" + f.iface + "::", f.service} {
 		if mode == dubbotest.All || mode == modes[i] {
 			f.discovery, f.names = append(f.discovery, modes[i]), append(f.names, name)
@@ -62,7 +62,7 @@ func newFleet(t *testing.T, mode string, providers int) *fleet {
 }
 
 // startProvider starts a provider. It has the SDK if it has a colour.
-func (f *fleet) startProvider(t *testing.T, color string) *dubbotest.Node {
+func (f *processGroup) startProvider(t *testing.T, color string) *dubbotest.Node {
 	t.Helper()
 	return dubbotest.Start(t, dubbotest.Config{
 		App: f.service, Color: color, Plain: color == "", Registry: f.server.Addr(), RulesGroup: f.service,
@@ -71,7 +71,7 @@ func (f *fleet) startProvider(t *testing.T, color string) *dubbotest.Node {
 }
 
 // awaitListed waits until the registry contains this number of providers under each name.
-func (f *fleet) awaitListed(t *testing.T, providers int) {
+func (f *processGroup) awaitListed(t *testing.T, providers int) {
 	t.Helper()
 	for _, name := range f.names {
 		eventually.NoError(t, name+" is registered", func() error {
@@ -85,7 +85,7 @@ func (f *fleet) awaitListed(t *testing.T, providers int) {
 }
 
 // startCallers starts the callers without the SDK.
-func (f *fleet) startCallers(t *testing.T) {
+func (f *processGroup) startCallers(t *testing.T) {
 	t.Helper()
 	if f.mode != dubbotest.Interface {
 		rulestest.AwaitProvider(t, f.server.Addr(), f.iface)
@@ -164,7 +164,7 @@ func port(t *testing.T, reply string) int {
 }
 
 // pushed waits until the Java client of Nacos has received lists for all names that satisfy ok.
-func (f *fleet) pushed(t *testing.T, what string, ok func(byPort map[int]javacaller.PushInstance) bool) {
+func (f *processGroup) pushed(t *testing.T, what string, ok func(byPort map[int]javacaller.PushInstance) bool) {
 	t.Helper()
 	for _, name := range f.names {
 		eventually.True(t, name+" is shown "+what, func() bool {

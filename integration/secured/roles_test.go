@@ -41,7 +41,7 @@ func grant(t *testing.T, s *nacos.Server, kind, user string) sdknacos.Config {
 func roles(t *testing.T, w *securedServer) {
 	s := w.server
 	operator, service, viewer := grant(t, s, "operator", "ann"), grant(t, s, "service", "order"), grant(t, s, "viewer", "grafana")
-	desk, process, looks := open(t, operator), open(t, service), open(t, viewer)
+	desk, process, checks := open(t, operator), open(t, service), open(t, viewer)
 	publish(t, desk, checkout(1, "order"))
 	client := reads(t, service)
 	eventually.True(t, "the operator sees the report of the process", func() bool {
@@ -61,11 +61,11 @@ func roles(t *testing.T, w *securedServer) {
 			t.Errorf("a process writes %s: %v", id, err)
 		}
 	}
-	rules, err := looks.Load(ctx, sdk.ChannelDataID("checkout"))
+	rules, err := checks.Load(ctx, sdk.ChannelDataID("checkout"))
 	if err != nil || rules == "" {
 		t.Fatalf("a viewer reads the rules: %q, %v", rules, err)
 	}
-	for name, n := range map[string]*sdknacos.Nacos{"service": process, "viewer": looks} {
+	for name, n := range map[string]*sdknacos.Nacos{"service": process, "viewer": checks} {
 		if err := n.Swap(ctx, sdk.ChannelDataID("checkout"), rules+"# changed\n", rules); err == nil {
 			t.Errorf("a %s can change the rules", name)
 		}
@@ -85,8 +85,8 @@ func runsJobs(t *testing.T, service, operator sdknacos.Config) {
 	if _, err := b.Load(ctx, claim); err != nil { // connects
 		t.Fatal(err)
 	}
-	told := make(chan string, 100)
-	stop, err := b.Watch(claim, func(text string) { told <- text })
+	reported := make(chan string, 100)
+	stop, err := b.Watch(claim, func(text string) { reported <- text })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func runsJobs(t *testing.T, service, operator sdknacos.Config) {
 	if err := a.Publish(ctx, claim, "taken", ""); err != nil {
 		t.Fatal(err)
 	}
-	if got := eventually.Received(t, "the other process is told of the claim", told); got != "taken" {
+	if got := eventually.Received(t, "the other process is told of the claim", reported); got != "taken" {
 		t.Errorf("told of %q", got)
 	}
 	if _, err := coordinator(t, operator).Jobs(ctx); err != nil {

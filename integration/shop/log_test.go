@@ -17,8 +17,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// lookEvery is the interval between two checks of a condition.
-const lookEvery = 100 * time.Millisecond
+// checkInterval is the interval between two checks of a condition.
+const checkInterval = 100 * time.Millisecond
 
 // releaseLog collects the release's documents from Nacos, because the shop deletes them at its end.
 // Each version of the history contains all earlier entries, so a late update loses nothing.
@@ -100,7 +100,7 @@ func (l *releaseLog) await(t *testing.T, shop *proc.Process, limit time.Duration
 		select {
 		case <-shop.Done():
 			t.Fatalf("the shop has ended (%v) before %s", shop.Err(), what)
-		case <-time.After(lookEvery):
+		case <-time.After(checkInterval):
 		}
 		if time.Now().After(deadline) {
 			t.Fatalf("not within %v: %s", limit, what)

@@ -50,7 +50,7 @@ func TestPairLeavesHeldPorts(t *testing.T) {
 
 // A process that asks for any port gets another one. If the ports were not reserved, a few of the
 // 500 would be among 2,000 new ones.
-func TestNobodyElseIsGivenIt(t *testing.T) {
+func TestPortIsExclusive(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("ports are held on Linux only")
 	}

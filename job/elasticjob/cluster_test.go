@@ -16,7 +16,7 @@ import (
 // testCluster is an ElasticJob cluster with rules and a drainer that controls both colours, in fake time.
 type testCluster struct {
 	t        *testing.T
-	z        *zoo
+	z        *fakeZooKeeper
 	source   *store.Memory
 	revision int64
 	d        *Drainer
@@ -46,7 +46,7 @@ func (l *lines) take() string {
 
 func newTestCluster(t *testing.T, change ...func(*Config)) *testCluster {
 	t.Helper()
-	w := &testCluster{t: t, z: newZoo(), source: store.NewMemory()}
+	w := &testCluster{t: t, z: newFakeZooKeeper(), source: store.NewMemory()}
 	w.z.put("/ns", "", 0)
 	w.z.put("/ns/settle/config", "monitorExecution: true\nfailover: false\n", 0)
 	w.open(change...)

@@ -81,7 +81,7 @@ func (l *link) dial(network, address string, timeout time.Duration) (net.Conn, e
 	if l.closed {
 		return nil, errors.Join(net.ErrClosed, c.Close())
 	}
-	l.raw = patient{c, l.limit}
+	l.raw = timeoutConn{c, l.limit}
 	return l.raw, nil
 }
 
@@ -106,15 +106,15 @@ func (l *link) close(ctx context.Context) error {
 	}
 }
 
-// patient limits the time for a response. While it creates a session, the ZooKeeper client would
+// timeoutConn limits the time for a response. While it creates a session, the ZooKeeper client would
 // wait ten times as long.
-type patient struct {
+type timeoutConn struct {
 	net.Conn
 	limit time.Duration
 }
 
 // SetReadDeadline implements [net.Conn].
-func (p patient) SetReadDeadline(t time.Time) error {
+func (p timeoutConn) SetReadDeadline(t time.Time) error {
 	if latest := time.Now().Add(p.limit); t.After(latest) {
 		t = latest
 	}

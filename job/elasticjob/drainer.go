@@ -31,7 +31,7 @@ type Drainer struct {
 
 	mu      sync.Mutex
 	follows sdk.PerColor[*follower]
-	keepers map[string]*keeper
+	keepers map[string]*reconciler
 	past    sdk.PerColor[int64] // starts of jobs that no longer exist
 	listed  bool                // the namespace has been read at least once
 	err     error               // why the last read of the namespace failed
@@ -72,7 +72,7 @@ func dialTree(ctx context.Context, cfg *Config, t *tree) (*link, error) {
 }
 
 func newDrainer(cfg *Config) *Drainer {
-	d := &Drainer{cfg: cfg, log: cfg.Logger, list: make(chan struct{}, 1), keepers: map[string]*keeper{}}
+	d := &Drainer{cfg: cfg, log: cfg.Logger, list: make(chan struct{}, 1), keepers: map[string]*reconciler{}}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	d.tree = newTree(cfg, d.wake)
 	return d

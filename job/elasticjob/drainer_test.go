@@ -78,8 +78,8 @@ func TestStartUnderDrain(t *testing.T) {
 		w.z.join(job, blue1, "2") // no time passes in between
 		w.server("started again", "settle", blue1, "DISABLED")
 		w.wantState("started again", "settle", Drained)
-		if told := w.log.take(); strings.Contains(told, "draining") {
-			t.Errorf("started again: it was told in between that it is not drained:\n%s", told)
+		if reported := w.log.take(); strings.Contains(reported, "draining") {
+			t.Errorf("started again: it was told in between that it is not drained:\n%s", reported)
 		}
 		w.z.join(job, blue2, "1")
 		w.server("a new server", "settle", blue2, "DISABLED")
@@ -176,9 +176,9 @@ func TestSilence(t *testing.T) {
 	})
 }
 
-// TestDisabledMeanwhile checks a server that an operator disables just before the drainer does: it
+// TestDisabledConcurrently checks a server that an operator disables just before the drainer does: it
 // stays disabled after the drain.
-func TestDisabledMeanwhile(t *testing.T) {
+func TestDisabledConcurrently(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestCluster(t)
 		defer w.close()
@@ -213,8 +213,8 @@ func TestNoRules(t *testing.T) {
 	})
 }
 
-// TestJoinedWhileLooking covers the first server of a colour that joins during a check.
-func TestJoinedWhileLooking(t *testing.T) {
+// TestJoinedDuringCheck covers the first server of a colour that joins during a check.
+func TestJoinedDuringCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestCluster(t)
 		defer w.close()
@@ -233,9 +233,9 @@ func TestJoinedWhileLooking(t *testing.T) {
 	})
 }
 
-// TestSessionLostWhileLooking covers a session that ends during a check, so that the mark and the
+// TestSessionLostDuringCheck covers a session that ends during a check, so that the mark and the
 // instance disappear together.
-func TestSessionLostWhileLooking(t *testing.T) {
+func TestSessionLostDuringCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestCluster(t)
 		defer w.close()

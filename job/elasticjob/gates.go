@@ -60,7 +60,7 @@ func gates(cfg *Config, s *snapshot, wants sdk.PerColor[want]) (writes []write, 
 			writes = append(writes, write{do: forget, ip: ip})
 		}
 	}
-	if !cfg.DisableAll && !s.servedBeside(cfg, wants) {
+	if !cfg.DisableAll && !s.hasOtherServer(cfg, wants) {
 		for _, w := range closing {
 			held = append(held, w.ip)
 		}
@@ -81,8 +81,8 @@ func (s *snapshot) ours(ip string) bool {
 	return srv.At == rec.At || s.joined(ip, srv.At)
 }
 
-// servedBeside reports whether a server that must not be drained runs the job.
-func (s *snapshot) servedBeside(cfg *Config, wants sdk.PerColor[want]) bool {
+// hasOtherServer reports whether a server that must not be drained runs the job.
+func (s *snapshot) hasOtherServer(cfg *Config, wants sdk.PerColor[want]) bool {
 	for ip, srv := range s.Servers {
 		if !srv.disabled() && s.live(ip) && !wants.Of(cfg.ColorOf(ip)).Closed {
 			return true

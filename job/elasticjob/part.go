@@ -119,7 +119,7 @@ func (f *follower) Behind(ch *sdk.Channel) (blind []string) {
 	}
 	for _, name := range sorted(d.keepers) {
 		k := d.keepers[name]
-		if !k.looked || k.wants.Of(id.Color) != now {
+		if !k.checked || k.wants.Of(id.Color) != now {
 			blind = append(blind, "job: "+name+" pending")
 			continue
 		}
@@ -169,7 +169,7 @@ func (d *Drainer) Status() Status {
 			}
 			st := k.now.Status.Of(c)
 			st.Job, st.Color = name, c
-			if !k.looked || s.Err != nil {
+			if !k.checked || s.Err != nil {
 				st.State = Unknown
 			}
 			s.Jobs = append(s.Jobs, st)

@@ -146,7 +146,7 @@ func (r *review) wasCut(m mark) bool {
 // unspread reports whether items are assigned to disabled servers and no resharding has been
 // requested.
 func (r *review) unspread() bool {
-	if !r.mayReshard() || !r.s.servedBeside(r.cfg, r.wants) {
+	if !r.mayReshard() || !r.s.hasOtherServer(r.cfg, r.wants) {
 		return false
 	}
 	return slices.ContainsFunc(slices.Collect(maps.Values(r.s.Items)), func(i item) bool {

@@ -91,8 +91,8 @@ func TestServerAway(t *testing.T) {
 	srv := devstack.RunT(t)
 	srv.Refuse(true)
 	c := open(t, testConfig(t, srv))
-	var told atomic.Int32
-	if _, err := c.WatchMembers("settle", func() { told.Add(1) }); err != nil {
+	var reported atomic.Int32
+	if _, err := c.WatchMembers("settle", func() { reported.Add(1) }); err != nil {
 		t.Fatal(err)
 	}
 	if _, connected := c.names.Ready(); connected {
@@ -105,7 +105,7 @@ func TestServerAway(t *testing.T) {
 	}
 	srv.Refuse(false)
 	ctx := testContext(t)
-	eventually.True(t, "the watcher is told", func() bool { return told.Load() > 0 })
+	eventually.True(t, "the watcher is told", func() bool { return reported.Load() > 0 })
 	eventually.True(t, "it answers again", func() bool {
 		members, err := c.Members(ctx, "settle")
 		return err == nil && len(members) == 0

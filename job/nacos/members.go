@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// settled is the time after which Nacos certainly shows a write. Usually it takes a second.
-	settled = 5 * time.Second
+	// visibleAfter is the time after which Nacos certainly shows a write. Usually it takes a second.
+	visibleAfter = 5 * time.Second
 	// repairPause is the time between two attempts to repair a list. If an attempt has no effect,
 	// an operator has disabled the instance in the Nacos console.
 	repairPause = time.Minute
@@ -77,7 +77,7 @@ func (c *Coordinator) Join(ctx context.Context, name string, m job.Member) (func
 	if err != nil {
 		// The process may be on the list in spite of the error. Remove it.
 		c.mu.Lock()
-		c.beside(func() { _ = leave(c.ctx) })
+		c.inBackground(func() { _ = leave(c.ctx) })
 		c.mu.Unlock()
 		return nil, c.failed(ctx, "join "+name, err)
 	}
@@ -88,7 +88,7 @@ func (c *Coordinator) Join(ctx context.Context, name string, m job.Member) (func
 // earlier write has given up, that write still finishes first.
 func (c *Coordinator) write(ctx context.Context, client *naming.Client, l *list, change func()) error {
 	return l.turn.Run(ctx, func() error {
-		defer c.lookAgain(l)
+		defer c.scheduleReread(l)
 		c.mu.Lock()
 		change()
 		instances := make([]model.Instance, len(l.joined))
@@ -109,14 +109,14 @@ func (c *Coordinator) write(ctx context.Context, client *naming.Client, l *list,
 	})
 }
 
-// lookAgain reads the list some time after a write, so that repair can check it.
-func (c *Coordinator) lookAgain(l *list) {
+// scheduleReread reads the list some time after a write, so that repair can check it.
+func (c *Coordinator) scheduleReread(l *list) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if calm := time.Now().Add(c.settled); calm.After(l.calm) {
 		l.calm = calm
 	}
-	c.beside(func() {
+	c.inBackground(func() {
 		if pause.For(c.ctx, c.settled) {
 			_, _ = c.Members(c.ctx, l.name)
 		}
@@ -159,7 +159,7 @@ func (c *Coordinator) repair(client *naming.Client, name string, found []job.Mem
 	}
 	l.calm = time.Now().Add(repairPause)
 	c.log.Warn("bluegreen: Nacos shows this process otherwise than it registered; it writes that again", "job", name)
-	c.beside(func() { _ = c.write(c.ctx, client, l, func() {}) })
+	c.inBackground(func() { _ = c.write(c.ctx, client, l, func() {}) })
 }
 
 // Jobs returns the names of the lists that have members, sorted.

@@ -74,7 +74,7 @@ func Open(cfg nacos.Config) (*Coordinator, error) {
 	client.CacheDir = dir
 	c := &Coordinator{
 		docs: docs, slots: make(chan struct{}, atOnce), log: cmp.Or(cfg.Logger, slog.Default()),
-		group: cfg.Group, ip: naming.HostIP(), dir: dir, settled: settled, lists: map[string]*list{},
+		group: cfg.Group, ip: naming.HostIP(), dir: dir, settled: visibleAfter, lists: map[string]*list{},
 		probe: nacosprobe.New(nacosprobe.Target{Servers: servers, TLS: client.TLSCfg, Username: client.Username, Password: client.Password}),
 		names: &attempt.Lazy[*naming.Client]{
 			Open:  func() (*naming.Client, error) { return naming.Open(servers, client) },
@@ -138,8 +138,8 @@ func (c *Coordinator) Close(ctx context.Context) error {
 	return errors.Join(err, late, naming.RemoveAll(c.dir))
 }
 
-// beside runs f in the background. Close waits for it. The caller holds c.mu.
-func (c *Coordinator) beside(f func()) {
+// inBackground runs f in the background. Close waits for it. The caller holds c.mu.
+func (c *Coordinator) inBackground(f func()) {
 	if c.ctx.Err() == nil {
 		c.work.Go(f)
 	}

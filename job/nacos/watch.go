@@ -23,7 +23,7 @@ func (c *Coordinator) WatchMembers(name string, changed func()) (stop func(), er
 	}
 	l := c.list(name)
 	if l.next == 0 {
-		c.beside(func() { c.follow(l) })
+		c.inBackground(func() { c.follow(l) })
 	}
 	id := l.next
 	l.next++
@@ -42,11 +42,11 @@ func (c *Coordinator) follow(l *list) {
 		client, err := c.names.Get(c.ctx)
 		if err == nil {
 			_, err = attempt.Run(c.ctx, func() (func(), error) {
-				return client.Follow(c.group, l.name, func() { c.tell(l) })
+				return client.Follow(c.group, l.name, func() { c.notify(l) })
 			})
 		}
 		if err == nil {
-			c.tell(l) // report changes from before the subscription
+			c.notify(l) // report changes from before the subscription
 			return
 		}
 		if !pause.For(c.ctx, followPause) {
@@ -55,7 +55,7 @@ func (c *Coordinator) follow(l *list) {
 	}
 }
 
-func (c *Coordinator) tell(l *list) {
+func (c *Coordinator) notify(l *list) {
 	c.mu.Lock()
 	calls := slices.Collect(maps.Values(l.watchers))
 	c.mu.Unlock()

@@ -71,15 +71,15 @@ func (b *brokers) Look(_ context.Context, sub mq.Subscription) ([]handover.Group
 	defer b.mu.Unlock()
 	var all []handover.Group
 	for _, c := range []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green} {
-		g := b.look(mq.GroupOf(sub.Group, c), sub)
+		g := b.groupState(mq.GroupOf(sub.Group, c), sub)
 		g.Color = c
 		all = append(all, g)
 	}
 	return all, b.down
 }
 
-// look returns the state of a group. The caller holds b.mu.
-func (b *brokers) look(name string, sub mq.Subscription) handover.Group {
+// groupState returns the state of a group. The caller holds b.mu.
+func (b *brokers) groupState(name string, sub mq.Subscription) handover.Group {
 	next, read := b.next[name]
 	g := handover.Group{
 		Name: name, Members: slices.Clone(b.members[name]),
@@ -106,7 +106,7 @@ func (b *brokers) PrepareLane(_ context.Context, lane string, subs ...mq.Subscri
 func (b *brokers) LookLane(_ context.Context, lane string, sub mq.Subscription) (handover.Group, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	g := b.look(mq.GroupOfLane(sub.Group, lane), sub)
+	g := b.groupState(mq.GroupOfLane(sub.Group, lane), sub)
 	g.Lane = lane
 	return g, b.down
 }
@@ -183,9 +183,9 @@ type testCluster struct {
 	desk    *handover.Handover
 }
 
-// inWorld runs f with the channel checkout. It contains the services stock and mail, and each has a
+// withCluster runs f with the channel checkout. It contains the services stock and mail, and each has a
 // blue and a green process.
-func inWorld(t *testing.T, f func(t *testing.T, w *testCluster)) {
+func withCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &testCluster{t: t, memory: store.NewMemory(), brokers: newBrokers(), clients: map[string]*sdk.Client{}}

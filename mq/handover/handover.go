@@ -60,9 +60,9 @@ type LaneBroker interface {
 // Handover migrates subscriptions. Its methods may be called concurrently, also from several
 // processes, because the history is published with compare-and-set.
 type Handover struct {
-	estate Estate
-	broker Broker
-	cfg    config
+	backend Estate
+	broker  Broker
+	cfg     config
 }
 
 // New returns a Handover for the estate and the brokers.
@@ -79,17 +79,17 @@ type view struct {
 	items   []item
 }
 
-// look reads a new view. It does not ask the brokers.
-func (h *Handover) look(ctx context.Context, target Target) (*view, error) {
-	rules, err := h.estate.Rules(ctx)
+// readView reads a new view. It does not ask the brokers.
+func (h *Handover) readView(ctx context.Context, target Target) (*view, error) {
+	rules, err := h.backend.Rules(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("rules: %w", err)
 	}
 	v := &view{rules: rules}
-	if v.reports, err = h.estate.Agents(ctx); err != nil {
+	if v.reports, err = h.backend.Agents(ctx); err != nil {
 		return nil, fmt.Errorf("reports of processes: %w", err)
 	}
-	if v.doc, err = h.estate.Load(ctx, mq.DataID); err != nil {
+	if v.doc, err = h.backend.Load(ctx, mq.DataID); err != nil {
 		return nil, fmt.Errorf("document %s: %w", mq.DataID, err)
 	}
 	if v.history, err = mq.ParseHistory(v.doc); err != nil {
@@ -136,7 +136,7 @@ func (v *view) status() []Status {
 // changed the document in the meantime, change starts again.
 func (h *Handover) change(ctx context.Context, target Target, edit func(v *view) (*mq.History, error)) (*view, error) {
 	for {
-		v, err := h.look(ctx, target)
+		v, err := h.readView(ctx, target)
 		if err != nil {
 			return nil, err
 		}
@@ -148,9 +148,9 @@ func (h *Handover) change(ctx context.Context, target Target, edit func(v *view)
 		if err != nil {
 			return nil, err
 		}
-		err = h.estate.Replace(ctx, mq.DataID, doc, v.doc)
+		err = h.backend.Replace(ctx, mq.DataID, doc, v.doc)
 		if err == nil {
-			h.cfg.tell(Published{Epoch: next.Epoch, Revision: next.Revision})
+			h.cfg.emit(Published{Epoch: next.Epoch, Revision: next.Revision})
 			v.history, v.doc = next, doc
 			return v, nil
 		}
@@ -163,11 +163,11 @@ func (h *Handover) change(ctx context.Context, target Target, edit func(v *view)
 // Status returns the status of each subscription, including its groups on the brokers and
 // everything that blocks a commit.
 func (h *Handover) Status(ctx context.Context, target Target) ([]Status, error) {
-	v, err := h.look(ctx, target)
+	v, err := h.readView(ctx, target)
 	if err != nil {
 		return nil, err
 	}
-	groups, err := h.ask(ctx, v.items)
+	groups, err := h.readGroups(ctx, v.items)
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +175,7 @@ func (h *Handover) Status(ctx context.Context, target Target) ([]Status, error) 
 	for i, it := range v.items {
 		s := &all[i]
 		s.Groups = groups[i]
-		s.Holds = strangers(it, s.Groups)
+		s.Holds = membersWithoutSDK(it, s.Groups)
 		if s.State != Single {
 			s.Holds = slices.Concat(s.Holds, unready(it, s.Groups), behind(it, v.history.Revision))
 		}
@@ -188,14 +188,14 @@ func (h *Handover) Status(ctx context.Context, target Target) ([]Status, error) 
 // without the SDK, because such a consumer would continue to handle every message.
 func (h *Handover) Prepare(ctx context.Context, target Target) ([]Status, error) {
 	err := h.await(ctx, "the consumers without the SDK to end", func(ctx context.Context) ([]Hold, error) {
-		v, err := h.look(ctx, target)
+		v, err := h.readView(ctx, target)
 		if err == nil {
 			err = v.checkNames()
 		}
 		if err != nil {
 			return nil, err
 		}
-		return h.judge(ctx, v.items, strangers)
+		return h.findBlockers(ctx, v.items, membersWithoutSDK)
 	})
 	if err != nil {
 		return nil, err
@@ -213,7 +213,7 @@ func (h *Handover) Prepare(ctx context.Context, target Target) ([]Status, error)
 	if err != nil {
 		return nil, err
 	}
-	return v.status(), h.ready(ctx, target, v.history.Revision)
+	return v.status(), h.awaitReady(ctx, target, v.history.Revision)
 }
 
 // checkNames returns an error if brokers would refuse the name of a coloured group.
@@ -228,15 +228,15 @@ func (v *view) checkNames() error {
 	return nil
 }
 
-// ready waits until all groups have members and all consumers follow the history.
-func (h *Handover) ready(ctx context.Context, target Target, revision int64) error {
+// awaitReady waits until all groups have members and all consumers follow the history.
+func (h *Handover) awaitReady(ctx context.Context, target Target, revision int64) error {
 	return h.await(ctx, "the processes to run the coloured groups", func(ctx context.Context) ([]Hold, error) {
-		v, err := h.look(ctx, target)
+		v, err := h.readView(ctx, target)
 		if err != nil {
 			return nil, err
 		}
-		return h.judge(ctx, v.items, func(it item, groups []Group) []Hold {
-			return slices.Concat(strangers(it, groups), unready(it, groups), behind(it, revision))
+		return h.findBlockers(ctx, v.items, func(it item, groups []Group) []Hold {
+			return slices.Concat(membersWithoutSDK(it, groups), unready(it, groups), behind(it, revision))
 		})
 	})
 }
@@ -246,7 +246,7 @@ func (h *Handover) ready(ctx context.Context, target Target, revision int64) err
 // ready, and afterwards until all consumers follow the new epoch. All subscriptions must be
 // prepared.
 func (h *Handover) Commit(ctx context.Context, target Target) ([]Status, error) {
-	v, err := h.look(ctx, target)
+	v, err := h.readView(ctx, target)
 	if err != nil {
 		return nil, err
 	}
@@ -254,7 +254,7 @@ func (h *Handover) Commit(ctx context.Context, target Target) ([]Status, error) 
 		return nil, err
 	}
 	if len(v.in(Prepared, Returning)) > 0 {
-		if err := h.ready(ctx, target, v.history.Revision); err != nil {
+		if err := h.awaitReady(ctx, target, v.history.Revision); err != nil {
 			return nil, err
 		}
 	}
@@ -274,7 +274,7 @@ func (h *Handover) Commit(ctx context.Context, target Target) ([]Status, error) 
 	if err != nil {
 		return nil, err
 	}
-	return v.status(), h.followed(ctx, target, v.history.Revision)
+	return v.status(), h.awaitConverged(ctx, target, v.history.Revision)
 }
 
 // prepared returns an error if a subscription cannot be committed.
@@ -290,10 +290,10 @@ func (v *view) prepared(channel string) error {
 	return nil
 }
 
-// followed waits until the processes of the subscriptions know the history.
-func (h *Handover) followed(ctx context.Context, target Target, revision int64) error {
+// awaitConverged waits until the processes of the subscriptions know the history.
+func (h *Handover) awaitConverged(ctx context.Context, target Target, revision int64) error {
 	return h.await(ctx, "the processes to follow the handover", func(ctx context.Context) (holds []Hold, err error) {
-		v, err := h.look(ctx, target)
+		v, err := h.readView(ctx, target)
 		if err != nil {
 			return nil, err
 		}
@@ -322,13 +322,13 @@ func (h *Handover) Rekey(ctx context.Context, target Target) ([]Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v.status(), h.followed(ctx, target, v.history.Revision)
+	return v.status(), h.awaitConverged(ctx, target, v.history.Revision)
 }
 
-// judge reads the groups of the subscriptions from the brokers and returns the blockers that f
+// findBlockers reads the groups of the subscriptions from the brokers and returns the blockers that f
 // finds.
-func (h *Handover) judge(ctx context.Context, items []item, f func(item, []Group) []Hold) (holds []Hold, err error) {
-	groups, err := h.ask(ctx, items)
+func (h *Handover) findBlockers(ctx context.Context, items []item, f func(item, []Group) []Hold) (holds []Hold, err error) {
+	groups, err := h.readGroups(ctx, items)
 	if err != nil {
 		return nil, err
 	}

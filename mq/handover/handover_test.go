@@ -19,7 +19,7 @@ var (
 
 // Two services migrate all of their subscriptions, return to one group, and migrate again.
 func TestThereAndBack(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second) // all processes have reported
 		for round := range int64(2) {
 			got, err := w.desk.Prepare(t.Context(), checkout)
@@ -125,7 +125,7 @@ func refusals() []refusal {
 func TestHolds(t *testing.T) {
 	for _, r := range refusals() {
 		t.Run(r.name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				time.Sleep(10 * time.Second)
 				r.before(w)
 				_, err := r.step(w)
@@ -146,7 +146,7 @@ func TestHolds(t *testing.T) {
 
 // A process that does not follow the history blocks a commit and is named in the error.
 func TestHeldByProcess(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		must(w, prepare)
 		report := sdk.Report{Identity: sdk.Identity{Service: "stock", Color: sdk.Blue, Boot: "far-away", Host: "h7"}}
@@ -159,7 +159,7 @@ func TestHeldByProcess(t *testing.T) {
 }
 
 func TestRekey(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		must(w, prepare, commit)
 		nightly := handover.Target{Channel: "nightly"}
@@ -179,7 +179,7 @@ func TestRekey(t *testing.T) {
 }
 
 func TestTargets(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		for _, c := range []struct {
 			target handover.Target

@@ -15,7 +15,7 @@ import (
 // and delayed messages, and then deletes the groups. New messages must not belong to them any more,
 // see [Handover.Lanes]. If the timeout ends EndLane first, the next call continues.
 func (h *Handover) EndLane(ctx context.Context, lane string) error {
-	v, err := h.look(ctx, inLanes)
+	v, err := h.readView(ctx, inLanes)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (h *Handover) earlierLanes(ctx context.Context, history *mq.History) (map[m
 		}
 		p := all[e.Subscription]
 		if p == nil {
-			groups, err := h.lookIfThere(ctx, e.Subscription)
+			groups, err := h.readIfExists(ctx, e.Subscription)
 			if err != nil {
 				return nil, err
 			}
@@ -88,8 +88,8 @@ func (h *Handover) earlierLanes(ctx context.Context, history *mq.History) (map[m
 	return all, nil
 }
 
-// lookIfThere returns the state of a subscription's groups, or none if the topic no longer exists.
-func (h *Handover) lookIfThere(ctx context.Context, sub mq.Subscription) ([]Group, error) {
+// readIfExists returns the state of a subscription's groups, or none if the topic no longer exists.
+func (h *Handover) readIfExists(ctx context.Context, sub mq.Subscription) ([]Group, error) {
 	groups, err := h.broker.Look(ctx, sub)
 	if errors.Is(err, remoting.ErrNoTopic) {
 		return nil, nil
@@ -122,7 +122,7 @@ func (h *Handover) forget(ctx context.Context, earlier map[mq.Subscription]*past
 	_, err := h.change(ctx, inLanes, func(v *view) (*mq.History, error) {
 		var done []mq.Entry
 		for sub, then := range earlier {
-			groups, err := h.lookIfThere(ctx, sub)
+			groups, err := h.readIfExists(ctx, sub)
 			if err != nil {
 				return nil, err
 			}
@@ -143,7 +143,7 @@ func (h *Handover) forget(ctx context.Context, earlier map[mq.Subscription]*past
 func (h *Handover) emptyLane(ctx context.Context, lane string, items []item) error {
 	empty := emptied{}
 	return h.await(ctx, "the groups of lane "+lane+" to be empty", func(ctx context.Context) (holds []Hold, err error) {
-		v, err := h.look(ctx, inLanes)
+		v, err := h.readView(ctx, inLanes)
 		if err != nil {
 			return nil, err
 		}
@@ -159,7 +159,7 @@ func (h *Handover) emptyLane(ctx context.Context, lane string, items []item) err
 			if err != nil {
 				return nil, err
 			}
-			holds = append(holds, empty.look(it, []Group{group}, delayed.delayed)...)
+			holds = append(holds, empty.check(it, []Group{group}, delayed.delayed)...)
 		}
 		return holds, nil
 	})
@@ -197,7 +197,7 @@ func (h *Handover) deleteLane(ctx context.Context, lane string, items []item) er
 	if err != nil {
 		return err
 	}
-	v, err := h.look(ctx, inLanes)
+	v, err := h.readView(ctx, inLanes)
 	if err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func (h *Handover) deleteLane(ctx context.Context, lane string, items []item) er
 	}
 	err = h.broker.EndLane(ctx, lane, subs(items)...)
 	if _, refused := errors.AsType[*remoting.AnswerError](err); refused {
-		h.cfg.tell(Kept{Lane: lane, Err: err})
+		h.cfg.emit(Kept{Lane: lane, Err: err})
 		return nil
 	}
 	return err

@@ -39,7 +39,7 @@ func (h *Handover) Lanes(ctx context.Context) error {
 	if err != nil || !published {
 		return err
 	}
-	return h.followed(ctx, inLanes, v.history.Revision)
+	return h.awaitConverged(ctx, inLanes, v.history.Revision)
 }
 
 // LaneStatus is the state of a lane's group for one subscription.
@@ -54,7 +54,7 @@ type LaneStatus struct {
 
 // LaneStatus returns the groups of all lanes with their state on the brokers, sorted by lane.
 func (h *Handover) LaneStatus(ctx context.Context) ([]LaneStatus, error) {
-	v, err := h.look(ctx, inLanes)
+	v, err := h.readView(ctx, inLanes)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (h *Handover) allowLanes(ctx context.Context) error {
 	}
 	revision := v.history.Revision
 	return h.await(ctx, "the consumers to know of lanes", func(ctx context.Context) (holds []Hold, err error) {
-		v, err := h.look(ctx, inLanes)
+		v, err := h.readView(ctx, inLanes)
 		if err != nil {
 			return nil, err
 		}
@@ -157,7 +157,7 @@ func (h *Handover) prepareLanes(ctx context.Context, v *view, next *mq.History) 
 		return nil
 	}
 	err := h.await(ctx, "the consumers without the SDK to end", func(ctx context.Context) ([]Hold, error) {
-		return h.judge(ctx, items, strangers)
+		return h.findBlockers(ctx, items, membersWithoutSDK)
 	})
 	for _, lane := range slices.Sorted(maps.Keys(fresh)) {
 		if err == nil {

@@ -57,7 +57,7 @@ func (w *testCluster) laneGroups() (names []string) {
 
 // Two lanes, one of them the parent of the other, begin and end.
 func TestLanes(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second) // all processes have reported
 		lanes := func(what, f1, f2 string, groups ...string) {
 			t.Helper()
@@ -116,7 +116,7 @@ func TestLanes(t *testing.T) {
 
 // A lane with remaining messages does not end, and other processes run its group.
 func TestLaneIsNotEmpty(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		id := sdk.Identity{Service: "stock", Lane: "f-1", Boot: "feature", Host: "host"}
 		w.run(id)
 		time.Sleep(10 * time.Second)
@@ -178,7 +178,7 @@ func TestLaneIsNotEmpty(t *testing.T) {
 
 // If the brokers refuse to delete the groups, the operator is notified.
 func TestLaneGroupsAreKept(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		w.setLane("f-1", "", "stock")
 		if err := w.desk.Lanes(t.Context()); err != nil {
@@ -195,7 +195,7 @@ func TestLaneGroupsAreKept(t *testing.T) {
 
 // A consumer whose SDK does not support lanes would assign their messages to other groups.
 func TestLaneWaitsForOldConsumers(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		old := sdk.Report{
 			Identity: sdk.Identity{Service: "audit", Host: "host9", Boot: "old"}, At: time.Now(), Seq: 1,
@@ -215,8 +215,8 @@ func TestLaneWaitsForOldConsumers(t *testing.T) {
 }
 
 // Messages of a lane get no other owner while the base group has a consumer without the SDK.
-func TestLaneWaitsForStrangers(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *testCluster) {
+func TestLaneWaitsForMembersWithoutSDK(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		w.setLane("f-1", "", "stock")
 		w.brokers.set(func() {

@@ -19,13 +19,13 @@ type optionFunc func(*config)
 func (f optionFunc) apply(c *config) { f(c) }
 
 type config struct {
-	timeout, poll, settle time.Duration
-	tell                  func(Event)
-	rehearsed             bool
+	timeout, poll, settleTime time.Duration
+	emit                      func(Event)
+	rehearsed                 bool
 }
 
 func newConfig(opts []Option) config {
-	c := config{timeout: 2 * time.Minute, poll: 500 * time.Millisecond, settle: DefaultSettle, tell: func(Event) {}}
+	c := config{timeout: 2 * time.Minute, poll: 500 * time.Millisecond, settleTime: DefaultSettle, emit: func(Event) {}}
 	for _, o := range opts {
 		o.apply(&c)
 	}
@@ -40,16 +40,18 @@ func WithPoll(d time.Duration) Option { return optionFunc(func(c *config) { c.po
 
 // WithSettle sets the maximum time that a message may take from the producer to the broker,
 // including the producer's retries. The default is [DefaultSettle].
-func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.settle = d }) }
+func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.settleTime = d }) }
 
 // WithoutWaiting makes each step check its conditions once instead of waiting for them. The step
 // reports the blockers as [Waiting] and continues. Use it for rehearsals in which nothing is
 // written.
-func WithoutWaiting() Option { return optionFunc(func(c *config) { c.rehearsed, c.settle = true, 0 }) }
+func WithoutWaiting() Option {
+	return optionFunc(func(c *config) { c.rehearsed, c.settleTime = true, 0 })
+}
 
 // WithObserver sets a function that receives the events of each step. The goroutine that runs the
 // step calls it.
-func WithObserver(f func(Event)) Option { return optionFunc(func(c *config) { c.tell = f }) }
+func WithObserver(f func(Event)) Option { return optionFunc(func(c *config) { c.emit = f }) }
 
 // Event is a [Published], [Waiting] or [Kept]. String returns it as one line of text.
 type Event interface {

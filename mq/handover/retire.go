@@ -56,7 +56,7 @@ func (h *Handover) Retire(ctx context.Context, target Target) ([]Status, error) 
 // earlier messages have arrived at the brokers.
 func (h *Handover) producers(ctx context.Context, target Target, epoch int64) error {
 	err := h.await(ctx, "the processes that send messages to know the way back", func(ctx context.Context) (holds []Hold, err error) {
-		v, err := h.look(ctx, target)
+		v, err := h.readView(ctx, target)
 		if err != nil {
 			return nil, err
 		}
@@ -67,14 +67,14 @@ func (h *Handover) producers(ctx context.Context, target Target, epoch int64) er
 		}
 		return holds, nil
 	})
-	if err == nil && !pause.For(ctx, h.cfg.settle) {
+	if err == nil && !pause.For(ctx, h.cfg.settleTime) {
 		err = context.Cause(ctx)
 	}
 	return err
 }
 
 // emptied tracks the remaining messages of several subscriptions.
-type emptied map[mq.Subscription]*rest
+type emptied map[mq.Subscription]*backlog
 
 // has reports whether the coloured groups of a subscription no longer own any messages.
 func (e emptied) has(v *view, it item) bool {
@@ -84,7 +84,7 @@ func (e emptied) has(v *view, it item) bool {
 
 // emptied runs one check for remaining messages.
 func (h *Handover) emptied(ctx context.Context, target Target, empty emptied) (holds []Hold, err error) {
-	v, err := h.look(ctx, target)
+	v, err := h.readView(ctx, target)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func (h *Handover) emptied(ctx context.Context, target Target, empty emptied) (h
 	if len(items) == 0 {
 		return nil, nil
 	}
-	groups, err := h.ask(ctx, items)
+	groups, err := h.readGroups(ctx, items)
 	if err != nil {
 		return nil, err
 	}
@@ -101,19 +101,19 @@ func (h *Handover) emptied(ctx context.Context, target Target, empty emptied) (h
 		return nil, err
 	}
 	for i, it := range items {
-		holds = append(holds, empty.look(it, groups[i], delayed.delayed)...)
+		holds = append(holds, empty.check(it, groups[i], delayed.delayed)...)
 	}
 	return holds, nil
 }
 
-// look evaluates one check of a subscription's groups and returns the messages that remain.
-func (e emptied) look(it item, groups []Group, delayed map[string]int64) []Hold {
+// check evaluates one check of a subscription's groups and returns the messages that remain.
+func (e emptied) check(it item, groups []Group, delayed map[string]int64) []Hold {
 	r := e[it.sub]
 	if r == nil {
-		r = &rest{}
+		r = &backlog{}
 		e[it.sub] = r
 	}
-	left := r.look(it, groups, delayed)
+	left := r.check(it, groups, delayed)
 	if len(left) == 0 && !r.empty() {
 		left = []Hold{{Service: it.service, Group: it.sub.Group, Detail: "the groups of " + it.sub.Topic + " that are to end are empty; looking once more"}}
 	}

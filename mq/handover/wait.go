@@ -18,12 +18,12 @@ type HeldError struct {
 	Cause error // error of the last check, or why the context ended; nil if neither applies
 }
 
-// mostHolds is the maximum number of blockers in the text of an error.
-const mostHolds = 20
+// maxBlockersInText is the maximum number of blockers in the text of an error.
+const maxBlockersInText = 20
 
 // Error implements error.
 func (e *HeldError) Error() string {
-	return barrier.ErrorText(fmt.Sprintf("waited %s for %s", e.After.Round(time.Millisecond), e.What), e.Cause, e.Holds, mostHolds)
+	return barrier.ErrorText(fmt.Sprintf("waited %s for %s", e.After.Round(time.Millisecond), e.What), e.Cause, e.Holds, maxBlockersInText)
 }
 
 // Unwrap returns the cause.
@@ -45,7 +45,7 @@ func (h *Handover) await(ctx context.Context, what string, check func(context.Co
 			last.Holds = holds
 			return holds, err
 		},
-		Blocked: func(barrier.State[Hold]) error { h.cfg.tell(last); return nil },
+		Blocked: func(barrier.State[Hold]) error { h.cfg.emit(last); return nil },
 	}
 	if h.cfg.rehearsed {
 		b.Limit = 0
@@ -57,14 +57,14 @@ func (h *Handover) await(ctx context.Context, what string, check func(context.Co
 	return &HeldError{What: what, After: end.After, Holds: last.Holds, Cause: cmp.Or(context.Cause(ctx), last.Err)}
 }
 
-// askers is the maximum number of subscriptions that are read from the brokers at the same time.
-const askers = 8
+// maxReaders is the maximum number of subscriptions that are read from the brokers at the same time.
+const maxReaders = 8
 
-// ask reads the groups of each subscription from the brokers.
-func (h *Handover) ask(ctx context.Context, items []item) ([][]Group, error) {
+// readGroups reads the groups of each subscription from the brokers.
+func (h *Handover) readGroups(ctx context.Context, items []item) ([][]Group, error) {
 	all, errs := make([][]Group, len(items)), make([]error, len(items))
 	var wg sync.WaitGroup
-	turns := make(chan struct{}, askers)
+	turns := make(chan struct{}, maxReaders)
 	for i, it := range items {
 		wg.Go(func() {
 			turns <- struct{}{}

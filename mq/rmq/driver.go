@@ -219,7 +219,7 @@ func (d *Driver) brokers(ctx context.Context) (brokers []remoting.Broker, err er
 }
 
 // Members implements [mq.Driver].
-func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Caller, strangers int, err error) {
+func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Caller, foreign int, err error) {
 	brokers, err := d.brokers(ctx)
 	if err != nil {
 		return nil, 0, fmt.Errorf("members of group %s: %w", group, err)
@@ -228,8 +228,8 @@ func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Calle
 	if err != nil {
 		return nil, 0, err
 	}
-	members, strangers = clientid.Processes(ids)
-	return members, strangers, nil
+	members, foreign = clientid.Processes(ids)
+	return members, foreign, nil
 }
 
 // Backlog implements [mq.Driver].

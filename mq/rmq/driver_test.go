@@ -39,9 +39,9 @@ func testJoinAndLeave(t *testing.T, k kind) {
 	if got := s.Members("stock"); len(got) != 1 || !strings.Contains(got[0].ClientID, "@bg1-none-unknown-") {
 		t.Errorf("members after Join: %v", got)
 	}
-	members, strangers, err := d.Members(t.Context(), "stock")
-	if err != nil || !slices.Equal(members, []sdk.Caller{{}}) || strangers != 0 {
-		t.Errorf("members %v and %d others, %v", members, strangers, err)
+	members, foreign, err := d.Members(t.Context(), "stock")
+	if err != nil || !slices.Equal(members, []sdk.Caller{{}}) || foreign != 0 {
+		t.Errorf("members %v and %d others, %v", members, foreign, err)
 	}
 	eventually.True(t, "40 handled", func() bool { n, _ := box.count(); return n == 40 })
 	eventually.True(t, "60 skipped", func() bool { return m.Stats().Skipped == 60 && !rmq.Holds(m) })
@@ -191,9 +191,9 @@ func testHandlerFails(t *testing.T, k kind) {
 }
 
 // A message in the handler counts as in-flight work of the process.
-func TestCountsAsUnderWay(t *testing.T) { withEach(t, testCountsAsUnderWay) }
+func TestCountsAsInFlight(t *testing.T) { withEach(t, testCountsAsInFlight) }
 
-func testCountsAsUnderWay(t *testing.T, k kind) {
+func testCountsAsInFlight(t *testing.T, k kind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock"))
 	tracer := newTracer(t, "mail", channel("a", 0, "stock"))
 	entered, proceed := make(chan struct{}), make(chan struct{})

@@ -163,11 +163,11 @@ func TestQueueLost(t *testing.T) {
 	if got := m.pulls(); len(got) != 1 || got[*queues[0]].last != 6 {
 		t.Errorf("after one was lost: %+v", got)
 	}
-	anew := *queues[1]
-	if _, err := m.filter(&hooks.FilterMessageContext{MQ: &anew, Msg: batch(&anew, 5, 1)}); err != nil {
+	again := *queues[1]
+	if _, err := m.filter(&hooks.FilterMessageContext{MQ: &again, Msg: batch(&again, 5, 1)}); err != nil {
 		t.Fatal(err)
 	}
-	if got := m.pulls(); got[anew].of != &anew || got[anew].last != 5 {
+	if got := m.pulls(); got[again].of != &again || got[again].last != 5 {
 		t.Errorf("after it came back: %+v", got)
 	}
 	m.dropping = true

@@ -36,11 +36,11 @@ func (a *Admin) Look(ctx context.Context, sub mq.Subscription) ([]handover.Group
 	for _, c := range []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green} {
 		groups = append(groups, handover.Group{Name: mq.GroupOf(sub.Group, c), Color: c, Unfiltered: unfiltered})
 	}
-	return groups, a.look(ctx, route, groups)
+	return groups, a.addBrokerState(ctx, route, groups)
 }
 
-// look adds the state on the brokers to the groups.
-func (a *Admin) look(ctx context.Context, route *remoting.Route, groups []handover.Group) error {
+// addBrokerState adds the state on the brokers to the groups.
+func (a *Admin) addBrokerState(ctx context.Context, route *remoting.Route, groups []handover.Group) error {
 	ends := make([]int64, len(route.Queues))
 	for i, q := range route.Queues {
 		var err error

@@ -63,7 +63,7 @@ func (a *Admin) LookLane(ctx context.Context, lane string, sub mq.Subscription) 
 	case errors.Is(err, remoting.ErrNoTopic):
 		err = nil
 	case err == nil:
-		err = a.look(ctx, route, groups)
+		err = a.addBrokerState(ctx, route, groups)
 	}
 	return groups[0], err
 }

@@ -23,8 +23,8 @@ import (
 
 const inLane = "stock__lane_f-1"
 
-// laneWorld contains the subscription stock with two colours and the lane f-1.
-type laneWorld struct {
+// laneCluster contains the subscription stock with two colours and the lane f-1.
+type laneCluster struct {
 	t      *testing.T
 	k      kind
 	broker *rocketmq.Server
@@ -34,7 +34,7 @@ type laneWorld struct {
 	handled map[string][]string // process, group and lane of the request for each message
 }
 
-func (w *laneWorld) start(id sdk.Identity) process {
+func (w *laneCluster) start(id sdk.Identity) process {
 	w.t.Helper()
 	id.Service = "stock"
 	name := cmp.Or(id.Lane, id.Color.String())
@@ -51,7 +51,7 @@ func (w *laneWorld) start(id sdk.Identity) process {
 
 // members returns the number of members of the lane's group, by process of the lane and other
 // processes.
-func (w *laneWorld) members() (lane, others int) {
+func (w *laneCluster) members() (lane, others int) {
 	for _, m := range w.broker.Members(inLane) {
 		if strings.Contains(m.ClientID, "@bg1-lane.f.1-") {
 			lane++
@@ -62,14 +62,14 @@ func (w *laneWorld) members() (lane, others int) {
 	return lane, others
 }
 
-func (w *laneWorld) await(what string, lane, others int) {
+func (w *laneCluster) await(what string, lane, others int) {
 	w.t.Helper()
 	eventually.True(w.t, what, func() bool { l, o := w.members(); return l == lane && o == others })
 }
 
 // batch sends 20 messages and waits until they are handled. It checks that one of the processes
 // handled each of them, in the given group and in a request of the given lane.
-func (w *laneWorld) batch(p sender, name, text string, h *mq.History, processes, group, lane string) {
+func (w *laneCluster) batch(p sender, name, text string, h *mq.History, processes, group, lane string) {
 	w.t.Helper()
 	for i := range 20 {
 		msg := primitive.NewMessage("orders", fmt.Appendf(nil, "%s %d", name, i))
@@ -128,7 +128,7 @@ func testLane(t *testing.T, k kind) {
 		t.Fatal(err)
 	}
 	put(t, source, mq.DataID, open)
-	w := &laneWorld{t: t, k: k, broker: s, source: source, handled: map[string][]string{}}
+	w := &laneCluster{t: t, k: k, broker: s, source: source, handled: map[string][]string{}}
 	lane := w.start(sdk.Identity{Lane: "f-1"})
 	w.await("the lane's process runs its group", 1, 0)
 	// They start later, and run the groups that have no member.
@@ -169,7 +169,7 @@ func testLane(t *testing.T, k kind) {
 }
 
 // end deletes the lane's group and checks that nothing remains.
-func (w *laneWorld) end(admin *rmq.Admin) {
+func (w *laneCluster) end(admin *rmq.Admin) {
 	w.t.Helper()
 	for range 2 {
 		if err := admin.EndLane(w.t.Context(), "f-1", stockOrders); err != nil {

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// settlePoll is the interval at which a leaving member checks whether it is done.
-	settlePoll = 5 * time.Millisecond
+	// drainPoll is the interval at which a leaving member checks whether it is done.
+	drainPoll = 5 * time.Millisecond
 	// dropPause gives the client's own commits time to arrive at the broker before the final ones.
 	// The client sends them without waiting for an answer, and their offsets may be wrong.
 	dropPause = 10 * time.Millisecond
@@ -51,7 +51,7 @@ func (m *member) Leave(ctx context.Context) error { return m.leaveOnce(ctx, m.le
 func (m *member) leave(ctx context.Context) error {
 	m.consumer.Suspend()
 	m.gate()
-	err := m.settle(ctx)
+	err := m.awaitCommitted(ctx)
 	offsets := m.offsets()
 	m.drop()
 	if ctx.Err() == nil {
@@ -82,9 +82,9 @@ func (m *member) drop() {
 	<-pause.C
 }
 
-// settle waits until all messages that the handler has received are completed.
-func (m *member) settle(ctx context.Context) error {
-	tick := time.NewTicker(settlePoll)
+// awaitCommitted waits until all messages that the handler has received are completed.
+func (m *member) awaitCommitted(ctx context.Context) error {
+	tick := time.NewTicker(drainPoll)
 	defer tick.Stop()
 	begin := time.Now()
 	since, before := begin, int64(-1)
@@ -93,7 +93,7 @@ func (m *member) settle(ctx context.Context) error {
 			return fmt.Errorf("%d handlers still run: %w", m.inFlight.Load(), ctx.Err())
 		}
 		busy := m.inFlight.Load() > 0
-		open, sum := m.unsettled(time.Since(begin) < handOver)
+		open, sum := m.describeUncommitted(time.Since(begin) < handOver)
 		if !busy && open == "" {
 			return nil
 		}
@@ -110,9 +110,9 @@ func (m *member) settle(ctx context.Context) error {
 	}
 }
 
-// unsettled returns a description of one queue that still has messages in work, and the sum of all
+// describeUncommitted returns a description of one queue that still has messages in work, and the sum of all
 // offsets, which shows progress.
-func (m *member) unsettled(handingOver bool) (open string, sum int64) {
+func (m *member) describeUncommitted(handingOver bool) (open string, sum int64) {
 	for name, o := range m.offsets() {
 		sum += o.next
 		if o.next <= o.started || handingOver && o.coming {

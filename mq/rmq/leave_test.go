@@ -41,9 +41,9 @@ func sendTo(t *testing.T, s *rocketmq.Server, queue int, bodies ...string) {
 
 // The next member handles messages that were fetched but not begun. So Leave only takes as long as
 // the running handlers, regardless of the number of messages in memory.
-func TestLeaveCutsWhatWasNotBegun(t *testing.T) { withEach(t, testLeaveCutsWhatWasNotBegun) }
+func TestLeaveReturnsUnstartedMessages(t *testing.T) { withEach(t, testLeaveReturnsUnstartedMessages) }
 
-func testLeaveCutsWhatWasNotBegun(t *testing.T, k kind) {
+func testLeaveReturnsUnstartedMessages(t *testing.T, k kind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock"))
 	newSender(t, s).send(t, "", numbered("order", 30)...)
 	entered, proceed := make(chan struct{}, 30), make(chan struct{})

@@ -212,7 +212,7 @@ func TestReceive(t *testing.T) {
 }
 
 // Decisions that cannot be parsed are ignored, and the handler is decided again.
-func TestReceiveWhatCannotBeRead(t *testing.T) {
+func TestReceiveUnreadableMessage(t *testing.T) {
 	tracer := newTracer(t, "mail", channel("a", 0, "stock"))
 	for _, text := range []string{"", "#7~a", "!later", strings.Repeat("x", 2000)} {
 		msg := message()

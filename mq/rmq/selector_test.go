@@ -44,7 +44,7 @@ func TestBoth(t *testing.T) {
 
 // The member checks tags again: the broker only compares hashes, and the client does not check tags
 // of an SQL expression.
-func TestTagsAreLookedAtAgain(t *testing.T) {
+func TestTagsAreRechecked(t *testing.T) {
 	s := &selectors{tags: map[string][]string{"orders": {"Aa"}}}
 	for _, tt := range []struct {
 		topic, tag string

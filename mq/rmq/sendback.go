@@ -25,16 +25,16 @@ func (m *member) sendBack(ctx context.Context, msg *primitive.MessageExt) bool {
 	if how, ok := primitive.GetConcurrentlyCtx(ctx); ok {
 		back.Level = how.DelayLevelWhenNextConsume
 	}
-	for told := false; m.has(msg.Queue); told = true {
+	for reported := false; m.has(msg.Queue); reported = true {
 		back.Broker = msg.Queue.BrokerName
 		err := m.driver.cluster.SendBack(ctx, back)
 		if remoting.IsRefusal(err) {
-			err = m.sendAnew(ctx, back)
+			err = m.resend(ctx, back)
 		}
 		if err == nil {
 			return true
 		}
-		if !told {
+		if !reported {
 			m.driver.log.WarnContext(ctx, "bluegreen: a message that failed could not be sent back; trying again", "group", m.group, "error", err)
 		}
 		pause := time.NewTimer(sendBackPause)
@@ -48,7 +48,7 @@ func (m *member) sendBack(ctx context.Context, msg *primitive.MessageExt) bool {
 	return false
 }
 
-func (m *member) sendAnew(ctx context.Context, back remoting.Returned) error {
+func (m *member) resend(ctx context.Context, back remoting.Returned) error {
 	retries, err := m.driver.cluster.Route(ctx, retryTopic(m.group))
 	if err != nil {
 		return err

@@ -37,7 +37,7 @@ func (d *Driver) route(ctx context.Context, topic string) (brokers []*v2.Broker,
 }
 
 // Members implements [mq.Driver].
-func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Caller, strangers int, err error) {
+func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Caller, foreign int, err error) {
 	routes, err := d.routes(ctx)
 	if err != nil {
 		return nil, 0, fmt.Errorf("members of group %s: %w", group, err)
@@ -50,8 +50,8 @@ func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Calle
 	if err != nil {
 		return nil, 0, err
 	}
-	members, strangers = clientid.Processes(ids)
-	return members, strangers, nil
+	members, foreign = clientid.Processes(ids)
+	return members, foreign, nil
 }
 
 // routes returns the routes of all topics in the remoting protocol. They lead to a proxy.

@@ -73,7 +73,7 @@ func (l *line) run() {
 			if i > 0 && !l.reserve(l.member.calls) {
 				break
 			}
-			work.Go(func() { l.settle(msg) })
+			work.Go(func() { l.handleAndAck(msg) })
 		}
 		l.report(err)
 	}
@@ -100,11 +100,11 @@ func receiptOf(msg *v2.Message) *receipt {
 	return &receipt{MessageId: s.GetMessageId(), ReceiptHandle: s.GetReceiptHandle()}
 }
 
-// settle handles a message and reports the result to the proxy.
-func (l *line) settle(msg *v2.Message) {
+// handleAndAck handles a message and reports the result to the proxy.
+func (l *line) handleAndAck(msg *v2.Message) {
 	r := receiptOf(msg)
 	release := l.hold(r)
-	v := l.member.settle(msg, l.subscription.handler)
+	v := l.member.handleIfOwned(msg, l.subscription.handler)
 	<-l.member.handlers
 	release()
 	switch v {

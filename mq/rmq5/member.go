@@ -209,8 +209,8 @@ const (
 	again                  // deliver it again later
 )
 
-// settle judges a message and handles it if the group owns it.
-func (m *member) settle(msg *v2.Message, handler Handler) verdict {
+// handleIfOwned judges a message and handles it if the group owns it.
+func (m *member) handleIfOwned(msg *v2.Message, handler Handler) verdict {
 	stamp, _ := mq.ReadStamp(msg.GetUserProperties()[mq.KeyEpoch], msg.GetUserProperties()[tracing.Key])
 	m.held.Add(1)
 	own, err := m.judge(m.taking, msg.GetTopic().GetName(), stamp)

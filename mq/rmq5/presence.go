@@ -41,7 +41,7 @@ func (m *member) appear(ctx context.Context, proxy v2.MessagingServiceClient) (*
 	if err != nil {
 		return nil, err
 	}
-	go p.keep(t)
+	go p.sendHeartbeats(t)
 	return p, nil
 }
 
@@ -93,9 +93,9 @@ func (m *member) settings() *v2.Settings {
 	}
 }
 
-// keep sends heartbeats until the membership ends, and registers the member again after the proxy
+// sendHeartbeats sends heartbeats until the membership ends, and registers the member again after the proxy
 // was unreachable.
-func (p *presence) keep(t *talk) {
+func (p *presence) sendHeartbeats(t *talk) {
 	defer close(p.ended)
 	for calls := p.member.calls; ; {
 		if t != nil {

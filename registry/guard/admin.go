@@ -211,7 +211,7 @@ func (a *Admin) ask(ctx context.Context, method, base, path string, v url.Values
 	if err != nil {
 		return err
 	}
-	return judge(method+" "+path, raw, status, data)
+	return evaluate(method+" "+path, raw, status, data)
 }
 
 // maxAnswer limits the size of a response that is read.
@@ -237,7 +237,7 @@ const (
 	codeNoService = 21008
 )
 
-func judge(what string, body []byte, status int, data any) error {
+func evaluate(what string, body []byte, status int, data any) error {
 	var answer struct {
 		Code int             `json:"code"`
 		Data json.RawMessage `json:"data"`

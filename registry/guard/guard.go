@@ -14,8 +14,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// settleTime is how long the list may still show the old values after an edit.
-const settleTime = 3 * time.Second
+// visibleAfter is how long the list may still show the old values after an edit.
+const visibleAfter = 3 * time.Second
 
 // Registry gives access to the instances. [Admin] implements it. Its methods may be called
 // concurrently.
@@ -285,7 +285,7 @@ func (g *Guard) step(ctx context.Context, record string, s Step) (open string) {
 		}
 		return ""
 	case t != nil && t.sent.equal(s.Edit):
-		if time.Since(t.at) < settleTime {
+		if time.Since(t.at) < visibleAfter {
 			return "pending"
 		}
 		if t.sent.Enabled && !s.Instance.Enabled {

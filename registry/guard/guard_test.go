@@ -329,7 +329,7 @@ func TestNeverDisablesTheLastColor(t *testing.T) {
 	})
 }
 
-func TestWhatOthersChange(t *testing.T) {
+func TestExternalChanges(t *testing.T) {
 	at := pair[0].Address()
 	inBubble(t, pair, serving(), func(b *bench) {
 		b.after(2 * jitter)
@@ -372,7 +372,7 @@ func TestOverridden(t *testing.T) {
 	})
 }
 
-func TestWhatCannotBeReadOrWritten(t *testing.T) {
+func TestReadAndWriteErrors(t *testing.T) {
 	inBubble(t, pair, serving(), func(b *bench) {
 		b.after(2 * jitter)
 		b.writes()
@@ -387,7 +387,7 @@ func TestWhatCannotBeReadOrWritten(t *testing.T) {
 	})
 }
 
-func TestInstancesThatAreMissingOrNobodys(t *testing.T) {
+func TestMissingOrUnownedInstances(t *testing.T) {
 	inBubble(t, []Instance{pair[1], java("10.0.0.3", "")}, serving(), func(b *bench) {
 		b.after(2 * jitter)
 		b.blind("", "guard: no blue instance", "guard: no colour 10.0.0.3:20880")

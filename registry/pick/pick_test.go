@@ -281,7 +281,7 @@ func TestTransport(t *testing.T) {
 	}
 }
 
-func TestReportsWhatItDoesNotSee(t *testing.T) {
+func TestReportsInvisibleColors(t *testing.T) {
 	f := &fake{list: []model.Instance{instance("green", 1, "green", 100)}}
 	s, client := setup(t, f, checkout(1, 1))
 	if got := s.list.Blind(client.Rules().Channel("checkout")); len(got) != 1 || got[0] != "order/blue" {
@@ -294,7 +294,7 @@ func TestReportsWhatItDoesNotSee(t *testing.T) {
 }
 
 // Callers report instances without a colour to control.
-func TestReportsWhoHasNoColor(t *testing.T) {
+func TestReportsUncolouredInstances(t *testing.T) {
 	f := &fake{list: []model.Instance{instance("10.0.0.1", 80, "", 100), instance("10.0.0.2", 80, "green", 100)}}
 	_, client := setup(t, f, checkout(1, 1))
 	want := []sdk.Sighting{{Service: "order", Address: "10.0.0.1:80"}}

@@ -156,7 +156,7 @@ func (l *Line) Validate() error {
 	p = append(p, l.Gray.validateAsField("gray.")...)
 	if l.Zero != nil {
 		p.check(l.Zero.By != "", "zero.by", "is missing: name the author")
-		p.check(l.PercentOf(l.Zero.Set) == 0, "percent", "%v, but %s; a person has to lift it first", l.Percent, l.Zero)
+		p.check(l.PercentOf(l.Zero.Set) == 0, "percent", "%v, but %s; an operator must lift it first", l.Percent, l.Zero)
 	}
 	l.validateSets(&p)
 	return errors.Join(p...)

@@ -62,7 +62,7 @@ func TestValidate(t *testing.T) {
 		"too much":           {func(l *Line) { l.Percent = 101 }, "percent: invalid document: 101 is not a percentage"},
 		"three decimals":     {func(l *Line) { l.Percent = 0.001 }, "percent: invalid document: 0.001 is not a percentage"},
 		"nothing to go back": {func(l *Line) { l.Previous = "" }, "percent: invalid document: 20, but there is no previous set"},
-		"a fault":            {func(l *Line) { l.Zero = &Zero{Set: "3.5", By: "ann", Why: "wrong sums"} }, "by ann: wrong sums; a person has to lift it first"},
+		"a fault":            {func(l *Line) { l.Zero = &Zero{Set: "3.5", By: "ann", Why: "wrong sums"} }, "by ann: wrong sums; an operator must lift it first"},
 		"a name again":       {func(l *Line) { l.Retired = []string{"3.4"} }, `sets[0].name: invalid document: "3.4" was retired`},
 		"two of a name":      {func(l *Line) { l.Sets = append(l.Sets, l.Sets[0]) }, `sets[2].name: invalid document: "3.4" stands twice`},
 		"open, but closed":   {func(l *Line) { l.Sets[0].Closed = 1 }, "sets[0].closed: invalid document: 1, but 80 % of units take it"},

@@ -35,14 +35,14 @@ func (n *Nacos) services(ctx context.Context, r *naming.Client) ([]string, error
 // Agents returns the others together with an error that names the failed ones.
 func (n *Nacos) Agents(ctx context.Context) ([]sdk.Report, error) {
 	if len(n.members) > 0 {
-		v, err := n.lookAt(ctx, n.members)
+		v, err := n.queryMembers(ctx, n.members)
 		return v.reports, errors.Join(err, v.broken)
 	}
 	r, err := n.reader.Get(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("nacos: agents from %s: %w", n.cfg.where(), n.explain(ctx, err))
 	}
-	v, err := n.look(ctx, r)
+	v, err := n.queryServices(ctx, r)
 	return v.reports, errors.Join(err, v.broken)
 }
 
@@ -53,9 +53,9 @@ type view struct {
 	broken   error // names the processes with unreadable reports
 }
 
-// look queries all services. If it returns an error, the view lacks the processes of some
+// queryServices queries all services. If it returns an error, the view lacks the processes of some
 // services.
-func (n *Nacos) look(ctx context.Context, r *naming.Client) (view, error) {
+func (n *Nacos) queryServices(ctx context.Context, r *naming.Client) (view, error) {
 	names, err := n.services(ctx, r)
 	if err != nil {
 		return view{}, err

@@ -52,6 +52,8 @@ type wire struct {
 	Messages   *wireMessages  `json:"m,omitempty"`
 	Lines      []wireLine     `json:"vl,omitempty"`
 	InLanes    []string       `json:"il,omitempty"`
+
+	Sections map[string][]json.RawMessage `json:"x,omitempty"`
 }
 
 // wireMessages contains all consumers without a limit: a consumer group migration would miss an
@@ -165,6 +167,7 @@ func marshal(r *sdk.Report) (string, error) {
 	}
 	w.Shared, w.Messages = shortList(r.Shared), messagesOf(r.Messages)
 	w.Lines = linesOf(r.Lines)
+	w.Sections = r.Sections
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
@@ -207,6 +210,7 @@ func unmarshal(text string) (sdk.Report, error) {
 	}
 	r.Shared, r.Messages = w.Shared, w.Messages.messages()
 	r.Lines = lines(w.Lines)
+	r.Sections = w.Sections
 	return r, nil
 }
 

@@ -1,6 +1,7 @@
 package nacos
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -70,6 +71,9 @@ func drawReport(t *rapid.T) sdk.Report {
 		r.Uncoloured = append(r.Uncoloured, sdk.Sighting{Service: drawText(t, "seen"), Address: drawText(t, "address")})
 	}
 	r.Shared = drawList(t, "shared")
+	if rapid.Bool().Draw(t, "sections") {
+		r.Sections = map[string][]json.RawMessage{"cache": {[]byte(`{"hits":1}`), []byte(`"缓存"`)}}
+	}
 	if rapid.Bool().Draw(t, "messages") {
 		r.Messages = sdk.Messages{Epoch: rapid.Int64Range(1, 1<<40).Draw(t, "epoch"), Revision: rapid.Int64Range(1, 1<<40).Draw(t, "history")}
 		for i := range rapid.IntRange(0, 60).Draw(t, "consumers") {

@@ -321,7 +321,7 @@ func TestReportRefused(t *testing.T) {
 	}
 }
 
-func TestAgentsNameWhatCannotBeRead(t *testing.T) {
+func TestAgentsNameUnreadableReports(t *testing.T) {
 	srv := devstack.RunT(t)
 	good, bad, ctx := open(t, testConfig(t, srv)), open(t, testConfig(t, srv)), testContext(t)
 	if err := good.Report(ctx, sdk.Report{Identity: sdk.Identity{Service: "order", Boot: "good"}}); err != nil {

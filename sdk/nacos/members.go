@@ -44,9 +44,9 @@ func (m members) shut(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// lookAt queries every member and returns the newest report of each process. It ignores members
+// queryMembers queries every member and returns the newest report of each process. It ignores members
 // that do not answer. If no member answers, it returns an error.
-func (n *Nacos) lookAt(ctx context.Context, m members) (view, error) {
+func (n *Nacos) queryMembers(ctx context.Context, m members) (view, error) {
 	views, errs := make([]view, len(m)), make([]error, len(m))
 	var wg sync.WaitGroup
 	for i, l := range m {
@@ -55,7 +55,7 @@ func (n *Nacos) lookAt(ctx context.Context, m members) (view, error) {
 			defer cancel()
 			r, err := l.Get(ctx)
 			if err == nil {
-				views[i], err = n.look(ctx, r)
+				views[i], err = n.queryServices(ctx, r)
 			}
 			errs[i] = err
 		})

@@ -128,7 +128,7 @@ func (n *Nacos) Load(ctx context.Context, dataID string) (string, error) {
 		if err == nil {
 			return content, nil
 		}
-		if !passing(err) || !pause.For(ctx, limitPause) {
+		if !isTransient(err) || !pause.For(ctx, limitPause) {
 			return "", n.loadError(ctx, dataID, err)
 		}
 	}
@@ -138,9 +138,9 @@ func (n *Nacos) loadError(ctx context.Context, dataID string, err error) error {
 	return fmt.Errorf("nacos: load %s from %s: %w", dataID, n.cfg.where(), n.explain(ctx, err))
 }
 
-// passing reports whether an error disappears after a moment: the read limit of nacos-sdk-go, or
+// isTransient reports whether an error disappears after a moment: the read limit of nacos-sdk-go, or
 // a document that the server is writing at this time.
-func passing(err error) bool {
+func isTransient(err error) bool {
 	return strings.Contains(err.Error(), "is limited") || strings.Contains(err.Error(), "being modified")
 }
 

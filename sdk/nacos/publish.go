@@ -30,9 +30,9 @@ var (
 )
 
 const (
-	absent      = "absent"        // never equals an MD5 sum, so the publish succeeds only if the document does not exist
-	settleLimit = 2 * time.Second // maximum delay until a read returns a publish
-	settlePause = 250 * time.Millisecond
+	absent       = "absent"        // never equals an MD5 sum, so the publish succeeds only if the document does not exist
+	confirmLimit = 2 * time.Second // maximum delay until a read returns a publish
+	confirmPause = 250 * time.Millisecond
 )
 
 // Publish replaces the document old with content. If old is "", the document must not exist yet.
@@ -84,7 +84,7 @@ func (n *Nacos) Swap(ctx context.Context, dataID, content, old string) error {
 	}
 	err := n.put(ctx, dataID, content, sum)
 	if err != nil {
-		err = n.settle(ctx, dataID, content, old, err)
+		err = n.confirmPublish(ctx, dataID, content, old, err)
 	}
 	if err == nil && old != "" && n.hasTwins() {
 		n.versions.replaced(dataID, sum)
@@ -92,11 +92,11 @@ func (n *Nacos) Swap(ctx context.Context, dataID, content, old string) error {
 	return err
 }
 
-// settle determines the result of a publish that returned an error. A conflict does not prove that
+// confirmPublish determines the result of a publish that returned an error. A conflict does not prove that
 // the publish has failed: nacos-sdk-go repeats a request without an answer, and the repeated request
-// conflicts with the first one. settle accepts a conflict only after it has read a different
+// conflicts with the first one. confirmPublish accepts a conflict only after it has read a different
 // document: reads may lag behind, and a cluster under load can reject a correct comparison.
-func (n *Nacos) settle(ctx context.Context, dataID, content, old string, cause error) error {
+func (n *Nacos) confirmPublish(ctx context.Context, dataID, content, old string, cause error) error {
 	var now string
 	var err error
 	if isConflict(cause) {
@@ -141,10 +141,10 @@ func isClusterFailure(err error) bool {
 // await reads the document until ok returns true or the maximum read delay has passed. It returns
 // the last content.
 func (n *Nacos) await(ctx context.Context, dataID string, ok func(string) bool) (string, error) {
-	limit := time.Now().Add(settleLimit)
+	limit := time.Now().Add(confirmLimit)
 	for {
 		now, err := n.Load(ctx, dataID)
-		if err != nil || ok(now) || time.Now().After(limit) || !pause.For(ctx, settlePause) {
+		if err != nil || ok(now) || time.Now().After(limit) || !pause.For(ctx, confirmPause) {
 			return now, err
 		}
 	}

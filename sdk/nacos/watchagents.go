@@ -36,7 +36,7 @@ func (n *Nacos) watchAgents(ctx context.Context, poll time.Duration, changed fun
 	tick := time.NewTicker(poll)
 	defer tick.Stop()
 	for {
-		w.look(ctx, changed)
+		w.refresh(ctx, changed)
 		if !pause.For(ctx, agentsPause) {
 			return context.Cause(ctx)
 		}
@@ -71,13 +71,13 @@ type agentWatch struct {
 	r          *naming.Client
 	poke       chan struct{}
 	subscribed map[string]func() // service → function that ends the subscription
-	told       bool
+	delivered  bool
 	last       []sdk.Report
 	trouble    string
 }
 
-func (w *agentWatch) look(ctx context.Context, changed func([]sdk.Report)) {
-	v, err := w.n.look(ctx, w.r)
+func (w *agentWatch) refresh(ctx context.Context, changed func([]sdk.Report)) {
+	v, err := w.n.queryServices(ctx, w.r)
 	if ctx.Err() != nil {
 		return
 	}
@@ -91,10 +91,10 @@ func (w *agentWatch) look(ctx context.Context, changed func([]sdk.Report)) {
 			w.subscribe(ctx, name)
 		}
 	}
-	if w.told && reflect.DeepEqual(w.last, v.reports) {
+	if w.delivered && reflect.DeepEqual(w.last, v.reports) {
 		return
 	}
-	w.told, w.last = true, v.reports
+	w.delivered, w.last = true, v.reports
 	changed(append([]sdk.Report(nil), v.reports...))
 }
 

@@ -22,11 +22,11 @@ type Document struct {
 func (r *Roster) Unconverged(doc Document, need func(service string, color sdk.Color) int) (blockers []Blocker) {
 	present, missing := r.Present()
 	for _, m := range missing {
-		seen := "seen in this release, before this look at it"
+		seen := "seen earlier in this release"
 		if !m.lastSeen.IsZero() {
 			seen = "last seen " + m.lastSeen.UTC().Format(time.TimeOnly) + " UTC"
 		}
-		blockers = append(blockers, Blocker{Missing, m.Report.Identity, seen + "; unknown until somebody says that it is dead"})
+		blockers = append(blockers, Blocker{Missing, m.Report.Identity, seen + "; unknown until an operator declares it dead"})
 	}
 	for _, m := range present {
 		if b, blocks := CheckConverged(doc, &m.Report); blocks {

@@ -112,7 +112,7 @@ func (s *Server) answer(c *conn, typ string, body []byte) answer {
 		h = handler{"ServerCheckResponse", (*Server).serverCheck}
 	}
 	write, isWrite := writeOf(c, typ, body)
-	a, applied := s.judge(c, typ, body, write, h)
+	a, applied := s.applyFaults(c, typ, body, write, h)
 	if isWrite {
 		write.Applied = applied && a.head.Success
 		s.journal.add(write)
@@ -120,9 +120,9 @@ func (s *Server) answer(c *conn, typ string, body []byte) answer {
 	return a
 }
 
-// judge applies the faults that replace the handler, and then calls the handler. applied reports
+// applyFaults applies the faults that replace the handler, and then calls the handler. applied reports
 // whether the handler has processed the request without an error.
-func (s *Server) judge(c *conn, typ string, body []byte, w Write, h handler) (a answer, applied bool) {
+func (s *Server) applyFaults(c *conn, typ string, body []byte, w Write, h handler) (a answer, applied bool) {
 	if s.faults.failing(typ) {
 		if typ == typeServerCheck {
 			return plain(h.answers, failure(codeNotFound, "server is starting now, please try again later")), false

@@ -31,7 +31,7 @@ func TestRequestsBeforeSetupAreRefused(t *testing.T) {
 	}
 }
 
-func TestSetupIsAcknowledgedToThoseWhoAsk(t *testing.T) {
+func TestSetupIsAcknowledgedOnRequest(t *testing.T) {
 	s := startT(t, Options{})
 	table := dial(t, s.GRPCAddr(), map[string]any{"abilityTable": map[string]bool{"x": true}}, true)
 	plain := dial(t, s.GRPCAddr(), map[string]any{}, true)

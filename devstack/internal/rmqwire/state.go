@@ -120,7 +120,7 @@ func (s *Server) save() error {
 func (b *Broker) state() *brokerState {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.tidy()
+	b.removeDelivered()
 	s := &brokerState{
 		Name: b.name, Addr: b.host, Groups: map[string]groupState{}, Delivered: b.delivered, Halves: map[int64]time.Time{}, LogEnd: b.logEnd,
 	}
@@ -153,9 +153,9 @@ func (b *Broker) state() *brokerState {
 	return s
 }
 
-// tidy removes delayed messages that have been delivered, and half messages whose transactions have
+// removeDelivered removes delayed messages that have been delivered, and half messages whose transactions have
 // ended.
-func (b *Broker) tidy() {
+func (b *Broker) removeDelivered() {
 	for level, n := range b.delivered {
 		b.topics[scheduleTopic].at(level).trim(n)
 	}

@@ -170,7 +170,7 @@ func (s *suite) pullWaits(t *testing.T) {
 	// without an answer; otherwise the pull gets a separate answer.
 	id := w.post(t, 11, pullFields(topic, group, 0, flagSubscription|flagWait, "subscription", "yes"), nil)
 	s.put(t, other, topic, "no", "yes")
-	a = w.await(t, patience, func(f frame) bool { return f.Flag&1 == 1 && f.Opaque == id })
+	a = w.await(t, waitLimit, func(f frame) bool { return f.Flag&1 == 1 && f.Opaque == id })
 	if a.Code == 20 {
 		a = w.call(t, 11, pullFields(topic, group, 1, flagSubscription|flagWait, "subscription", "yes"), nil)
 	}
@@ -230,7 +230,7 @@ func listed(t testing.TB, w *wire, group string) []string {
 // noticed waits for the notification that the members of a group have changed.
 func noticed(t testing.TB, w *wire, group string) {
 	t.Helper()
-	w.await(t, patience, func(f frame) bool { return f.Flag&1 == 0 && f.Code == 40 && f.Fields["consumerGroup"] == group })
+	w.await(t, waitLimit, func(f frame) bool { return f.Flag&1 == 0 && f.Code == 40 && f.Fields["consumerGroup"] == group })
 }
 
 func (s *suite) members(t *testing.T) {

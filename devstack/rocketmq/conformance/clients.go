@@ -66,7 +66,7 @@ func (s *suite) producer(t testing.TB, what string) rocketmq.Producer {
 	t.Helper()
 	p, err := rocketmq.NewProducer(
 		producer.WithNsResolver(s.names()), producer.WithGroupName(s.name("p-"+what)),
-		producer.WithInstanceName(s.name("p-"+what)), producer.WithRetry(2), producer.WithSendMsgTimeout(patience),
+		producer.WithInstanceName(s.name("p-"+what)), producer.WithRetry(2), producer.WithSendMsgTimeout(waitLimit),
 	)
 	if err != nil {
 		t.Fatal(err)

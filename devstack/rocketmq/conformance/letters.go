@@ -18,9 +18,9 @@ import (
 // consoles use: as a direct delivery to a consumer, and as a new message to the original topic.
 func (s *suite) deadLetters(t *testing.T) {
 	topic, group := s.topic(t, "dead", 1), s.group(t, "dead")
-	var mended atomic.Bool
+	var repaired atomic.Bool
 	box, _ := s.consume(t, group, "dead", topic, consumer.MessageSelector{}, func(*primitive.MessageExt) consumer.ConsumeResult {
-		if mended.Load() {
+		if repaired.Load() {
 			return consumer.ConsumeSuccess
 		}
 		return consumer.ConsumeRetryLater
@@ -46,7 +46,7 @@ func (s *suite) deadLetters(t *testing.T) {
 		t.Errorf("the dead letter has %v", letter.GetProperties())
 	}
 
-	mended.Store(true)
+	repaired.Store(true)
 	// The client library accepts only messages of its subscriptions and its retries, so this is the
 	// first of the three messages.
 	direct := map[string]string{"consumerGroup": group, "clientId": s.clientOf(t, w, group), "msgId": sent.OffsetMsgID, "topic": topic}

@@ -35,11 +35,11 @@ type wire struct {
 	inbox  []frame // requests of the server, and answers that arrived while the test waited for another one
 }
 
-const patience = eventually.Limit
+const waitLimit = eventually.Limit
 
 func dial(t testing.TB, addr string) *wire {
 	t.Helper()
-	conn, err := net.DialTimeout("tcp", addr, patience)
+	conn, err := net.DialTimeout("tcp", addr, waitLimit)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func (w *wire) post(t testing.TB, code int, fields map[string]string, body []byt
 func (w *wire) call(t testing.TB, code int, fields map[string]string, body []byte) frame {
 	t.Helper()
 	id := w.post(t, code, fields, body)
-	return w.await(t, patience, func(f frame) bool { return f.Flag&1 == 1 && f.Opaque == id })
+	return w.await(t, waitLimit, func(f frame) bool { return f.Flag&1 == 1 && f.Opaque == id })
 }
 
 // await returns the first frame that matches. It checks the frames that have already arrived, and

@@ -17,14 +17,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// teller ends transactions according to the bodies of their messages: at once, or at the second
+// transactionListener ends transactions according to the bodies of their messages: at once, or at the second
 // check.
-type teller struct {
+type transactionListener struct {
 	mu    sync.Mutex
 	asked map[string]int
 }
 
-func (l *teller) ExecuteLocalTransaction(m *primitive.Message) primitive.LocalTransactionState {
+func (l *transactionListener) ExecuteLocalTransaction(m *primitive.Message) primitive.LocalTransactionState {
 	switch string(m.Body) {
 	case "yes":
 		return primitive.CommitMessageState
@@ -34,7 +34,7 @@ func (l *teller) ExecuteLocalTransaction(m *primitive.Message) primitive.LocalTr
 	return primitive.UnknowState
 }
 
-func (l *teller) CheckLocalTransaction(m *primitive.MessageExt) primitive.LocalTransactionState {
+func (l *transactionListener) CheckLocalTransaction(m *primitive.MessageExt) primitive.LocalTransactionState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.asked[string(m.Body)]++
@@ -48,7 +48,7 @@ func (l *teller) CheckLocalTransaction(m *primitive.MessageExt) primitive.LocalT
 	return primitive.UnknowState
 }
 
-func (l *teller) times() map[string]int {
+func (l *transactionListener) times() map[string]int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return maps.Clone(l.asked)
@@ -59,7 +59,7 @@ func (l *teller) times() map[string]int {
 func (s *suite) transactions(t *testing.T) {
 	topic, group := s.topic(t, "tx", 1), s.group(t, "tx")
 	box, _ := s.consume(t, group, "tx", topic, consumer.MessageSelector{}, nil)
-	l := &teller{asked: map[string]int{}}
+	l := &transactionListener{asked: map[string]int{}}
 	p, err := rocketmq.NewTransactionProducer(l, producer.WithNsResolver(s.names()),
 		producer.WithGroupName(s.name("p-tx")), producer.WithInstanceName(s.name("p-tx")))
 	if err != nil {

@@ -59,11 +59,11 @@ func dial(t *testing.T, p *Proxy) net.Conn {
 }
 
 // talk sends one word and returns the error from waiting for its echo.
-func talk(c net.Conn, patience time.Duration) error {
+func talk(c net.Conn, gracePeriod time.Duration) error {
 	if _, err := c.Write([]byte("ping")); err != nil {
 		return err
 	}
-	_ = c.SetReadDeadline(time.Now().Add(patience))
+	_ = c.SetReadDeadline(time.Now().Add(gracePeriod))
 	_, err := io.ReadFull(c, make([]byte, 4))
 	return err
 }

@@ -41,8 +41,8 @@ func TestHostPorts(t *testing.T) {
 	}
 }
 
-// TestReadsWhatIsPrinted: parsing a printed address returns the same address.
-func TestReadsWhatIsPrinted(t *testing.T) {
+// TestReadsPrintedForm: parsing a printed address returns the same address.
+func TestReadsPrintedForm(t *testing.T) {
 	seed.Fix(t)
 	rapid.Check(t, func(t *rapid.T) {
 		var want []Address

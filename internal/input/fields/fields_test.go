@@ -109,8 +109,8 @@ func TestAnchors(t *testing.T) {
 	}
 }
 
-// TestReadsWhatIsWritten: a value that is printed and read again stays the same.
-func TestReadsWhatIsWritten(t *testing.T) {
+// TestReadsWrittenForms: a value that is printed and read again stays the same.
+func TestReadsWrittenForms(t *testing.T) {
 	seed.Fix(t)
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.StringMatching(`[a-z0-9:,，%"' .-]{0,12}`)

@@ -100,9 +100,9 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
-// TestReadsWhatIsWritten: reading returns the same IDs for each format in which a list can be
+// TestReadsWrittenForms: reading returns the same IDs for each format in which a list can be
 // saved.
-func TestReadsWhatIsWritten(t *testing.T) {
+func TestReadsWrittenForms(t *testing.T) {
 	seed.Fix(t)
 	rapid.Check(t, func(t *rapid.T) {
 		id := rapid.StringMatching(`[a-z]{0,3}[0-9]{1,12}(@[a-z]{1,5})?`).Filter(func(s string) bool { return !rounded.MatchString(s) })

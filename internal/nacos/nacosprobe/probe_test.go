@@ -67,8 +67,8 @@ func TestWhy(t *testing.T) {
 	mixed.Scheme = "http"
 	trusting := constant.TLSConfig{Enable: true, CaFile: files.CA}
 	own := constant.TLSConfig{Enable: true, CaFile: files.CA, CertFile: files.ClientCert, KeyFile: files.ClientKey}
-	stranger := own
-	stranger.CertFile, stranger.KeyFile = other.ClientCert, other.ClientKey
+	outsider := own
+	outsider.CertFile, outsider.KeyFile = other.ClientCert, other.ClientKey
 	one := func(s constant.ServerConfig) []constant.ServerConfig { return []constant.ServerConfig{s} }
 	tests := []struct {
 		name   string
@@ -84,7 +84,7 @@ func TestWhy(t *testing.T) {
 		{"mutual TLS", Target{Servers: one(mutual), TLS: own, Username: "u", Password: "right"}, nil},
 		{"another CA", Target{Servers: one(secured), TLS: constant.TLSConfig{Enable: true, CaFile: other.CA}}, []string{grpcAddress(secured), "TLS: ", "certificate signed by unknown authority"}},
 		{"no certificate", Target{Servers: one(mutual), TLS: trusting}, []string{grpcAddress(mutual), "TLS: ", "certificate required"}},
-		{"a stranger's certificate", Target{Servers: one(mutual), TLS: stranger}, []string{grpcAddress(mutual), "TLS: ", "unknown certificate authority"}},
+		{"a stranger's certificate", Target{Servers: one(mutual), TLS: outsider}, []string{grpcAddress(mutual), "TLS: ", "unknown certificate authority"}},
 		{"no TLS there", Target{Servers: one(plain), TLS: trusting}, []string{grpcAddress(plain), "TLS: ", "first record does not look like a TLS handshake"}},
 		{"login in clear at TLS", Target{Servers: one(mixed), TLS: trusting, Username: "u", Password: "right"}, []string{"login", "status 400"}},
 		{"file is gone", Target{Servers: one(secured), TLS: constant.TLSConfig{Enable: true, CaFile: "/nowhere"}}, []string{"/nowhere"}},

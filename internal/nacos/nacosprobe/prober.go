@@ -24,11 +24,11 @@ type Prober struct {
 	mu      sync.Mutex
 	closed  bool
 	at      time.Time
-	current *look
+	current *probeResult
 }
 
-// look is one check with its result.
-type look struct {
+// probeResult is one check with its result.
+type probeResult struct {
 	done chan struct{} // closed when err is set
 	err  error
 }
@@ -66,7 +66,7 @@ func (p *Prober) Explain(ctx context.Context, err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
 	}
-	l := p.look()
+	l := p.latestProbe()
 	if l == nil {
 		return err
 	}
@@ -88,8 +88,8 @@ func (p *Prober) Explain(ctx context.Context, err error) error {
 	return err
 }
 
-// look returns the latest check, and starts a new one if the latest is too old.
-func (p *Prober) look() *look {
+// latestProbe returns the latest check, and starts a new one if the latest is too old.
+func (p *Prober) latestProbe() *probeResult {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed || len(p.target.Servers) == 0 {
@@ -98,7 +98,7 @@ func (p *Prober) look() *look {
 	if p.current != nil && time.Since(p.at) < fresh {
 		return p.current
 	}
-	l := &look{done: make(chan struct{})}
+	l := &probeResult{done: make(chan struct{})}
 	p.current, p.at = l, time.Now()
 	p.wg.Go(func() {
 		defer close(l.done)

@@ -159,7 +159,7 @@ func wrong(field, format string, args ...any) error {
 // Client returns the configuration of a TLS client with the same trust as nacos-sdk-go: the CAs of
 // the system and those in the CA file.
 func Client(c constant.TLSConfig) (*tls.Config, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: c.TrustAll} //nolint:gosec // somebody has said so
+	config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: c.TrustAll} //nolint:gosec // the operator has configured it
 	if c.CaFile != "" {
 		text, err := os.ReadFile(c.CaFile)
 		if err != nil {

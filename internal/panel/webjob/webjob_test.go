@@ -18,16 +18,16 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// desk is an in-memory coordinator that lists two jobs. One of them no longer exists.
-type desk struct{ *job.Memory }
+// fakeCoordinator is an in-memory coordinator that lists two jobs. One of them no longer exists.
+type fakeCoordinator struct{ *job.Memory }
 
-func (desk) Jobs(context.Context) ([]string, error) {
+func (fakeCoordinator) Jobs(context.Context) ([]string, error) {
 	return []string{job.DataID("order", "settle"), job.DataID("order", "gone")}, nil
 }
 
 func TestList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		rules, shared := store.NewMemory(), desk{&job.Memory{}}
+		rules, shared := store.NewMemory(), fakeCoordinator{&job.Memory{}}
 		client, err := sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue, Host: "h", Boot: "b"}, rules,
 			sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""))
 		if err != nil {
@@ -38,7 +38,7 @@ func TestList(t *testing.T) {
 				t.Error(err)
 			}
 		}()
-		work := func(context.Context, job.Item) error { return nil }
+		work := func(context.Context, job.Shard) error { return nil }
 		if _, err := job.New(tracing.New(client), "settle", job.Every(time.Minute), 3, work, job.WithCoordinator(shared)); err != nil {
 			t.Fatal(err)
 		}

@@ -84,7 +84,7 @@ func (r *Recorder) add(s crossings.Span) {
 	r.spans = append(r.spans[max(0, len(r.spans)+1-maxSpans):], s)
 }
 
-// Traffic implements the function for [web.WithTraffic]. A span whose parent belongs to another
+// Traffic implements the function for [web.WithTraffic]. A span with a parent in another
 // service counts as one call.
 func (r *Recorder) Traffic(context.Context) (web.Traffic, error) {
 	r.mu.Lock()

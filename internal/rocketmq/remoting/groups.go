@@ -27,10 +27,10 @@ func (c *Cluster) Members(ctx context.Context, brokers []Broker, group string) (
 	return slices.Sorted(maps.Keys(seen)), nil
 }
 
-// saysNobody reports whether an answer means that a group has no members. The protocol has no code
+// meansNoMembers reports whether an answer means that a group has no members. The protocol has no code
 // for this. Brokers answer with a text. Proxies (5.3.3) answer with a null pointer exception, whose
 // text is empty up to Java 14.
-func saysNobody(err error, proxy bool) bool {
+func meansNoMembers(err error, proxy bool) bool {
 	answer, ok := errors.AsType[*AnswerError](err)
 	switch {
 	case !ok || answer.Code != CodeSystemError:
@@ -44,7 +44,7 @@ func saysNobody(err error, proxy bool) bool {
 // MembersAt returns the client IDs of a group's members on one broker.
 func (c *Cluster) MembersAt(ctx context.Context, b Broker, group string) ([]string, error) {
 	answer, err := c.client.Call(ctx, b.Addr, ReqGetConsumerList, map[string]string{"consumerGroup": group}, nil)
-	if saysNobody(err, c.proxies) {
+	if meansNoMembers(err, c.proxies) {
 		return nil, nil
 	}
 	var body struct {

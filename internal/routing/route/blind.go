@@ -8,9 +8,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// settled is how long a colour must have been present before a list without it counts as complete.
+// minPresence is how long a colour must have been present before a list without it counts as complete.
 // A process registers its interfaces one after the other.
-const settled = 10 * time.Second
+const minPresence = 10 * time.Second
 
 // side is one colour of a service.
 type side struct {
@@ -51,7 +51,7 @@ func Blind[T comparable](ch *sdk.Channel, caller sdk.Caller, lists []*List[T], p
 				if at < 0 || color == own(ch, caller) {
 					continue
 				}
-				complete := !since.IsZero() && time.Since(since) >= settled && confirmed(i, service, since.Add(settled))
+				complete := !since.IsZero() && time.Since(since) >= minPresence && confirmed(i, service, since.Add(minPresence))
 				if complete || l.serves(ch, caller, service) {
 					lacks = slices.Delete(lacks, at, at+1)
 				} else if !since.IsZero() {

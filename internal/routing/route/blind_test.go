@@ -18,8 +18,8 @@ func classify(x string) view.Class {
 	return view.Class{Service: service, Color: c}
 }
 
-// scene is a process with a list for each interface.
-type scene struct {
+// testProcess is a process with a list for each interface.
+type testProcess struct {
 	caller  sdk.Caller
 	ch      *sdk.Channel
 	lists   []*List[string]
@@ -27,9 +27,9 @@ type scene struct {
 	differs bool // the registry differs from the list or is unavailable
 }
 
-func newScene(caller string, stages string, lists ...string) *scene {
+func newScene(caller string, stages string, lists ...string) *testProcess {
 	who := classify(caller)
-	s := &scene{caller: sdk.Caller{Service: who.Service, Color: who.Color}, ch: &sdk.Channel{
+	s := &testProcess{caller: sdk.Caller{Service: who.Service, Color: who.Color}, ch: &sdk.Channel{
 		Name: "checkout", State: sdk.Active, Services: []string{"gateway", "order"}, WhenEmpty: sdk.UseOther,
 	}}
 	s.follow(stages)
@@ -41,7 +41,7 @@ func newScene(caller string, stages string, lists ...string) *scene {
 }
 
 // follow sets stage and share of blue and green, as in "registered 0, full 1".
-func (s *scene) follow(stages string) {
+func (s *testProcess) follow(stages string) {
 	for i, text := range strings.Split(stages, ", ") {
 		name, share, _ := strings.Cut(text, " ")
 		var stage sdk.Stage
@@ -51,13 +51,13 @@ func (s *scene) follow(stages string) {
 	}
 }
 
-func (s *scene) tell(lists ...string) {
+func (s *testProcess) tell(lists ...string) {
 	for i, list := range lists {
 		s.lists[i].Set(strings.Fields(list), classify)
 	}
 }
 
-func (s *scene) blind() string {
+func (s *testProcess) blind() string {
 	blind, _ := Blind(s.ch, s.caller, s.lists, s.partial, func(int, string, time.Time) bool { return !s.differs })
 	slices.Sort(blind)
 	return strings.Join(slices.Compact(blind), " ")
@@ -110,7 +110,7 @@ func TestBlindToAnInterfaceOfOneColor(t *testing.T) {
 }
 
 // A colour that a list has lost counts as missing until the colour was out.
-func TestBlindToWhatWasLost(t *testing.T) {
+func TestBlindToLostInstances(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene("shop/", shared, "order/blue order/green")
 		check := func(what, want string) {
@@ -207,7 +207,7 @@ func TestBlindGivesTime(t *testing.T) {
 			if got := s.blind(); got != "order/blue" {
 				t.Fatalf("blind to %q, want order/blue", got)
 			}
-			time.Sleep(settled - time.Nanosecond)
+			time.Sleep(minPresence - time.Nanosecond)
 		}
 		time.Sleep(time.Nanosecond)
 		if got := s.blind(); got != "" {

@@ -151,8 +151,8 @@ func (c *Call) Decided() (sdk.Decision, string) {
 	return c.decision, c.service
 }
 
-// settle stores the decision of an attempt, and reports whether it differs from the previous one.
-func (c *Call) settle(d sdk.Decision, service string) (news bool) {
+// storeDecision stores the decision of an attempt, and reports whether it differs from the previous one.
+func (c *Call) storeDecision(d sdk.Decision, service string) (news bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	news = c.decision != d
@@ -172,7 +172,7 @@ func Pick[T comparable](c *Call, v *view.View[T]) view.Picked[T] {
 		c.tracer.Counters().Crossing("", "lane-empty")
 		tracing.AnnotateLane(c.ctx, c.trail.Lane(), p.Lane)
 	}
-	if p.Decision.Reason != sdk.None && c.settle(p.Decision, p.Service) && p.Decision.Crossing() {
+	if p.Decision.Reason != sdk.None && c.storeDecision(p.Decision, p.Service) && p.Decision.Crossing() {
 		c.Crossed(p.Decision)
 	}
 	return p

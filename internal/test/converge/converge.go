@@ -89,7 +89,7 @@ func Run(t testing.TB, target Target) (flips, aborts Result) {
 		plain = append(plain, n)
 	}
 	readers.wait(r.revision)
-	settle(t, callers, colors[0])
+	awaitBothColors(t, callers, colors[0])
 	m := &measure{t, readers, callers, plain}
 	for range target.Flips {
 		flips = append(flips, m.flip(r, colors[(len(flips)+1)%2]))
@@ -106,8 +106,8 @@ func all(c sdk.Color) (share sdk.PerColor[int]) {
 	return share
 }
 
-// settle waits until all callers see both colours and call the given one.
-func settle(t testing.TB, callers []*dubbotest.Node, color sdk.Color) {
+// awaitBothColors waits until all callers see both colours and call the given one.
+func awaitBothColors(t testing.TB, callers []*dubbotest.Node, color sdk.Color) {
 	t.Helper()
 	for _, n := range callers {
 		eventually.True(t, "a caller has converged", func() bool {

@@ -215,9 +215,9 @@ func (s suite) watch(t *testing.T) {
 	}
 	defer forget()
 	holds(ctx, t, reader, id, "") // nacos-sdk-go connects at the first read, and otherwise only after 5 s
-	now := tell(ctx, t, writer, id, "", "one", &first, &second)
+	now := publishUntilSeen(ctx, t, writer, id, "", "one", &first, &second)
 	stop()
-	tell(ctx, t, writer, id, now, "two", &second)
+	publishUntilSeen(ctx, t, writer, id, now, "two", &second)
 	if first.has("two") {
 		t.Error("who has stopped was told")
 	}
@@ -242,9 +242,9 @@ func (h *heard) has(kind string) bool {
 	return slices.ContainsFunc(h.texts, func(text string) bool { return strings.HasPrefix(text, kind) })
 }
 
-// tell writes texts with the prefix kind until all watchers have received one, because a
+// publishUntilSeen writes texts with the prefix kind until all watchers have received one, because a
 // notification can get lost. It returns the last text.
-func tell(ctx context.Context, t testing.TB, c job.Coordinator, id, now, kind string, all ...*heard) string {
+func publishUntilSeen(ctx context.Context, t testing.TB, c job.Coordinator, id, now, kind string, all ...*heard) string {
 	t.Helper()
 	n := 0
 	eventually.True(t, "all are told of "+kind, func() bool {

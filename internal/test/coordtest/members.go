@@ -100,16 +100,16 @@ func (s suite) told(t *testing.T) {
 		}
 		leave = nil
 	}
-	changes := func(what string, told ...*atomic.Int32) {
+	changes := func(what string, reported ...*atomic.Int32) {
 		t.Helper()
-		before := make([]int32, len(told))
-		for i, n := range told {
+		before := make([]int32, len(reported))
+		for i, n := range reported {
 			before[i] = n.Load()
 		}
 		eventually.True(t, what, func() bool {
 			change()
 			return noticed(func() bool {
-				for i, n := range told {
+				for i, n := range reported {
 					if n.Load() == before[i] {
 						return false
 					}
@@ -145,14 +145,14 @@ func (s suite) outlives(t *testing.T, name string, outage func(during func())) {
 	join(ctx, t, processes[0], id, blue)
 	join(ctx, t, processes[1], id, green)
 	shows(ctx, t, processes[0], id, blue, green)
-	var told heard
-	stop, err := processes[1].Watch(id, told.hear)
+	var reported heard
+	stop, err := processes[1].Watch(id, reported.hear)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stop()
 	holds(ctx, t, processes[1], id, "") // see watch
-	before := tell(ctx, t, processes[0], id, "", "before", &told)
+	before := publishUntilSeen(ctx, t, processes[0], id, "", "before", &reported)
 	outage(func() {
 		short, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
@@ -165,7 +165,7 @@ func (s suite) outlives(t *testing.T, name string, outage func(during func())) {
 		holds(ctx, t, c, id, "during")
 		shows(ctx, t, c, id, blue, green)
 	}
-	tell(ctx, t, processes[0], id, "during", "after", &told)
+	publishUntilSeen(ctx, t, processes[0], id, "during", "after", &reported)
 }
 
 // Together checks that two processes can be on the same list, and that one can leave it without the

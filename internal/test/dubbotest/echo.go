@@ -222,7 +222,7 @@ func unaryInfo(iface string) *common.ServiceInfo {
 
 // waitListening waits until the port accepts connections.
 func waitListening(port int, failed <-chan error) error {
-	deadline := time.Now().Add(patience / 2)
+	deadline := time.Now().Add(waitLimit / 2)
 	for time.Now().Before(deadline) {
 		select {
 		case err := <-failed:
@@ -233,5 +233,5 @@ func waitListening(port int, failed <-chan error) error {
 			return c.Close()
 		}
 	}
-	return fmt.Errorf("not within %v: somebody listens on port %d", patience/2, port)
+	return fmt.Errorf("not within %v: somebody listens on port %d", waitLimit/2, port)
 }

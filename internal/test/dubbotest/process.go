@@ -51,8 +51,8 @@ func (b *logBuffer) String() string {
 	return b.buf.String()
 }
 
-// patience is the timeout for operations that take seconds, with a margin for a busy machine.
-const patience = 3 * time.Minute
+// waitLimit is the timeout for operations that take seconds, with a margin for a busy machine.
+const waitLimit = 3 * time.Minute
 
 // Start starts a node and waits until it is ready. The node is killed when the test ends.
 func Start(t testing.TB, cfg Config) *Node {
@@ -150,7 +150,7 @@ func (n *Node) Ready() {
 	if ch == nil {
 		return
 	}
-	n.await(ch, "start", patience)
+	n.await(ch, "start", waitLimit)
 }
 
 func (n *Node) await(ch chan answer, what string, limit time.Duration) answer {
@@ -168,7 +168,7 @@ func (n *Node) await(ch chan answer, what string, limit time.Duration) answer {
 
 func (n *Node) command(c command) answer {
 	n.t.Helper()
-	return n.await(n.send(c), c.Op, patience)
+	return n.await(n.send(c), c.Op, waitLimit)
 }
 
 // send sends a command and returns a channel for its answer.
@@ -283,8 +283,8 @@ func (n *Node) Stop() {
 	_ = n.in.Close()
 	select {
 	case <-n.gone:
-	case <-time.After(patience):
-		n.t.Fatalf("not within %v: node %s %s has stopped: %s", patience, n.Cfg.App, n.Cfg.Color, tail(n.log.String()))
+	case <-time.After(waitLimit):
+		n.t.Fatalf("not within %v: node %s %s has stopped: %s", waitLimit, n.Cfg.App, n.Cfg.Color, tail(n.log.String()))
 	}
 	if code := n.cmd.ProcessState.ExitCode(); code != 0 {
 		n.t.Errorf("node %s %s: exit code %d: %s", n.Cfg.App, n.Cfg.Color, code, tail(n.log.String()))
@@ -308,8 +308,8 @@ func (n *Node) ExitCode() int {
 	n.t.Helper()
 	select {
 	case <-n.gone:
-	case <-time.After(patience):
-		n.t.Fatalf("not within %v: node %s %s has ended: %s", patience, n.Cfg.App, n.Cfg.Color, tail(n.log.String()))
+	case <-time.After(waitLimit):
+		n.t.Fatalf("not within %v: node %s %s has ended: %s", waitLimit, n.Cfg.App, n.Cfg.Color, tail(n.log.String()))
 	}
 	return n.cmd.ProcessState.ExitCode()
 }

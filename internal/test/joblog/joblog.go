@@ -141,7 +141,7 @@ func (v Verdict) OK() bool { return v.Doubles+v.Misses+v.Drained+v.Tokens+v.Stra
 // mostProblems limits the number of problems that are described in Problems.
 const mostProblems = 20
 
-func (v *Verdict) blame(count *int, format string, args ...any) {
+func (v *Verdict) addProblem(count *int, format string, args ...any) {
 	*count++
 	if len(v.Problems) < mostProblems {
 		v.Problems = append(v.Problems, fmt.Sprintf(format, args...))
@@ -190,22 +190,22 @@ func (v *Verdict) item(k key, entries []Entry, rules Rules) {
 				delete(running, token)
 				continue
 			}
-			v.blame(&v.Doubles, "%s/%d: %s began at %s while %s was running since %s", k.job, k.item, e.Process, clock(e.At), other.Process, clock(other.At))
+			v.addProblem(&v.Doubles, "%s/%d: %s began at %s while %s was running since %s", k.job, k.item, e.Process, clock(e.At), other.Process, clock(other.At))
 		}
 		if first, again := begun[e.Fire.UnixNano()]; again {
 			if _, dead := rules.Dead[first.Process]; !dead || !rules.Again {
-				v.blame(&v.Doubles, "%s/%d: the fire of %s was begun by %s and by %s", k.job, k.item, clock(e.Fire), first.Process, e.Process)
+				v.addProblem(&v.Doubles, "%s/%d: the fire of %s was begun by %s and by %s", k.job, k.item, clock(e.Fire), first.Process, e.Process)
 			}
 		}
 		if e.Token <= last {
-			v.blame(&v.Tokens, "%s/%d: token %d after %d", k.job, k.item, e.Token, last)
+			v.addProblem(&v.Tokens, "%s/%d: token %d after %d", k.job, k.item, e.Token, last)
 		}
 		if e.Of != "" && e.Lane == "" {
-			v.blame(&v.Strays, "%s/%d: began at %s on %s, which is in lane %s, for everybody", k.job, k.item, clock(e.At), e.Process, e.Of)
+			v.addProblem(&v.Strays, "%s/%d: began at %s on %s, which is in lane %s, for everybody", k.job, k.item, clock(e.At), e.Process, e.Of)
 		}
 		for _, s := range rules.Drained {
 			if s.covers(e) {
-				v.blame(&v.Drained, "%s/%d: began at %s on %s (%s), drained since %s", k.job, k.item, clock(e.At), e.Process, e.Color, clock(s.From))
+				v.addProblem(&v.Drained, "%s/%d: began at %s on %s (%s), drained since %s", k.job, k.item, clock(e.At), e.Process, e.Color, clock(s.From))
 			}
 		}
 		running[e.Token], begun[e.Fire.UnixNano()], last = e, e, max(last, e.Token)
@@ -220,7 +220,7 @@ func (v *Verdict) missing(k key, fires []time.Time, entries []Entry) {
 	for _, f := range fires {
 		v.Fires++
 		if !begun[f.UnixNano()] {
-			v.blame(&v.Misses, "%s/%d: nobody began the fire of %s", k.job, k.item, clock(f))
+			v.addProblem(&v.Misses, "%s/%d: nobody began the fire of %s", k.job, k.item, clock(f))
 		}
 	}
 }

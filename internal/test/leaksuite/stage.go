@@ -16,9 +16,9 @@ type caller struct {
 	before dubbotest.Held
 }
 
-func newStage(t *testing.T, addr string) *stage {
+func newStage(t *testing.T, addr string) *testCluster {
 	t.Helper()
-	s := &stage{t: t, rules: rulestest.New(t, addr, rulesGroup), watcher: watch(t, addr, registered, service)}
+	s := &testCluster{t: t, rules: rulestest.New(t, addr, rulesGroup), watcher: watch(t, addr, registered, service)}
 	node := func(cfg dubbotest.Config) *dubbotest.Node {
 		cfg.Registry, cfg.RulesGroup, cfg.Quick = addr, rulesGroup, true
 		return dubbotest.Spawn(t, cfg)
@@ -48,12 +48,12 @@ func newStage(t *testing.T, addr string) *stage {
 }
 
 // conns returns the number of connections to the providers.
-func (s *stage) conns(h dubbotest.Held) int {
+func (s *testCluster) conns(h dubbotest.Held) int {
 	return h.Conns[s.blue.Cfg.Port] + h.Conns[s.green.Cfg.Port]
 }
 
 // measure waits until check accepts the resources of each caller, and logs them.
-func (s *stage) measure(what string, check func(c *caller, now dubbotest.Held) error) {
+func (s *testCluster) measure(what string, check func(c *caller, now dubbotest.Held) error) {
 	s.t.Helper()
 	for _, c := range s.callers {
 		var now dubbotest.Held

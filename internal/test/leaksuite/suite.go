@@ -34,8 +34,8 @@ const (
 	pace = 220 * time.Millisecond
 )
 
-// stage contains two providers that follow the rules, and all kinds of callers.
-type stage struct {
+// testCluster contains two providers that follow the rules, and all kinds of callers.
+type testCluster struct {
 	t           *testing.T
 	rules       *rulestest.Rules
 	watcher     *watcher
@@ -82,7 +82,7 @@ const (
 
 // flat returns an error if a caller uses more resources than before. It allows conns more
 // connections, with one goroutine each.
-func (s *stage) flat(c *caller, now dubbotest.Held, conns int) error {
+func (s *testCluster) flat(c *caller, now dubbotest.Held, conns int) error {
 	if more := s.conns(now) - s.conns(c.before); more > conns {
 		return fmt.Errorf("%d connections more than before, want at most %d", more, conns)
 	}
@@ -97,7 +97,7 @@ func (s *stage) flat(c *caller, now dubbotest.Held, conns int) error {
 
 // grown returns an error if the connections of a plain caller differ from docs/performance.md: it
 // keeps one more connection for each new weight of a provider.
-func (s *stage) grown(c *caller, now dubbotest.Held, written int) error {
+func (s *testCluster) grown(c *caller, now dubbotest.Held, written int) error {
 	more := s.conns(now) - s.conns(c.before)
 	if c.before.Conns == nil || more >= written*9/10 && more <= written*11/10 {
 		return nil
@@ -110,7 +110,7 @@ var splits = []sdk.PerColor[int]{{Blue: 1, Green: 1}, {Blue: 1, Green: 2}, {Blue
 
 // shares publishes the changes number from to to-1. It returns how often the weight of a provider
 // has changed.
-func (s *stage) shares(from, to int) (written int) {
+func (s *testCluster) shares(from, to int) (written int) {
 	s.t.Helper()
 	for i := from; i < to; i++ {
 		split := splits[(i+1)%len(splits)]
@@ -130,7 +130,7 @@ func changed(a, b int) int {
 }
 
 // cycle removes blue from the registry and registers it again.
-func (s *stage) cycle() {
+func (s *testCluster) cycle() {
 	s.t.Helper()
 	s.publish(sdk.PerColor[int]{Green: 1}, sdk.Out, sdk.PerColor[int]{Green: 100})
 	s.publish(sdk.PerColor[int]{Green: 1}, sdk.Registered, sdk.PerColor[int]{Blue: 1, Green: 100})
@@ -143,7 +143,7 @@ func release(share sdk.PerColor[int], blue sdk.Stage) *sdk.Channel {
 
 // publish publishes rules and waits until subscribers receive the resulting weights. An instance
 // with weight 0 must not be visible.
-func (s *stage) publish(share sdk.PerColor[int], blue sdk.Stage, weights sdk.PerColor[int]) {
+func (s *testCluster) publish(share sdk.PerColor[int], blue sdk.Stage, weights sdk.PerColor[int]) {
 	s.t.Helper()
 	<-time.After(time.Until(s.published.Add(pace)))
 	s.published = time.Now()
@@ -153,7 +153,7 @@ func (s *stage) publish(share sdk.PerColor[int], blue sdk.Stage, weights sdk.Per
 }
 
 // shown waits until subscribers receive these weights, under both service names.
-func (s *stage) shown(weights sdk.PerColor[int]) {
+func (s *testCluster) shown(weights sdk.PerColor[int]) {
 	s.t.Helper()
 	for _, name := range []string{registered, service} {
 		eventually.True(s.t, fmt.Sprintf("%s is shown with %+v", name, weights), func() bool {

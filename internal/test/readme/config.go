@@ -38,7 +38,7 @@ func FromFile(ctx context.Context) error {
 		return err
 	}
 	for i := range registries {
-		registries[i].TLS = cfg.TLS // what dubbo-go's file cannot say
+		registries[i].TLS = cfg.TLS // dubbo-go's file has no such setting
 	}
 	if _, err := rpc.Install(tracing.New(client), registries); err != nil {
 		return err

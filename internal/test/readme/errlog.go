@@ -9,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing/errlog"
 )
 
-// ErrorLogs is a logger whose errors are counted.
+// ErrorLogs is a logger that counts its errors.
 func ErrorLogs(ctx context.Context, client *sdk.Client, err error) {
 	// snippet: error logs
 	logger := slog.New(errlog.New(client, slog.NewJSONHandler(os.Stderr, nil)))

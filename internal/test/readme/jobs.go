@@ -17,14 +17,14 @@ import (
 // Jobs is a process with a timed job.
 func Jobs(client *sdk.Client, cfg sdknacos.Config, settle func(context.Context, int, int) error) error {
 	// snippet: jobs
-	shared, err := nacos.Open(cfg) // package job/nacos: how the processes agree who runs what
+	shared, err := nacos.Open(cfg) // package job/nacos: assigns the shards to processes
 	if err != nil {
 		return err
 	}
 	client.OnShutdown(sdk.StopClients, "jobs", shared.Close)
 
 	_, err = job.New(tracing.New(client), "settlement", job.Cron("0 */5 * * * *"), 8,
-		func(ctx context.Context, item job.Item) error {
+		func(ctx context.Context, item job.Shard) error {
 			return settle(ctx, item.Number, item.Total) // the calls it makes keep to one colour
 		},
 		job.WithCoordinator(shared))
@@ -52,7 +52,7 @@ func LaneGate(client *sdk.Client) *job.Gate {
 }
 
 // Settle is an item that its database protects.
-func Settle(ctx context.Context, item job.Item, exec func(ctx context.Context, query string, args ...any) (rows int64, err error)) error {
+func Settle(ctx context.Context, item job.Shard, exec func(ctx context.Context, query string, args ...any) (rows int64, err error)) error {
 	// snippet: jobs token
 	rows, err := exec(ctx, `UPDATE settlement SET token = ?, done_until = ? WHERE part = ? AND token <= ?`,
 		item.Token, item.Fire, item.Number, item.Token)
@@ -69,8 +69,8 @@ func JobOptions() []job.Option {
 		// snippet: jobs options
 		job.WithTimeout(30 * time.Minute),     // an item's context ends then
 		job.WithDrainLimit(10 * time.Minute),  // and this long after its colour was drained
-		job.WithFailover(),                    // begin again what a dead process had begun
-		job.WithMisfirePolicy(job.RunAll),     // what becomes of missed runs, see below
+		job.WithFailover(),                    // restart the shards of a dead process
+		job.WithMisfirePolicy(job.RunAll),     // policy for missed runs, see below
 		job.WithParameters("north", "south"),  // item.Parameter of the items 0 and 1
 		job.WithStartingDeadline(time.Minute), // how late a fire may still begin
 		// end snippet

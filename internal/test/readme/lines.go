@@ -24,7 +24,7 @@ func Submit(ctx context.Context, engine *line.Follower, tenant string, args ...s
 // TakeUp goes on with jobs that a process has left which is gone.
 func TakeUp(ctx context.Context, engine *line.Follower, pins []string, watch func(*line.Unit)) error {
 	// snippet: line resume
-	units, err := engine.Resume(ctx, pins...) // what unit.Pin() was: kept beside each job
+	units, err := engine.Resume(ctx, pins...) // results of unit.Pin(), stored with each job
 	if err != nil {
 		return err
 	}

@@ -143,11 +143,11 @@ func simulate(t *testing.T, e Estate, jitters []time.Duration) (loads []Load) {
 				t.Fatal(err)
 			}
 		}
-		settle()
+		awaitWrites()
 		for i, jitter := range jitters {
 			j.begin()
 			publish(t, source, e, int64(i+2), jitter)
-			settle()
+			awaitWrites()
 			loads = append(loads, Measure(e, j.all()))
 		}
 		for _, c := range clients {
@@ -159,8 +159,8 @@ func simulate(t *testing.T, e Estate, jitters []time.Duration) (loads []Load) {
 	return loads
 }
 
-// settle waits for all delays, and for the check after each write.
-func settle() {
+// awaitWrites waits for all delays, and for the check after each write.
+func awaitWrites() {
 	time.Sleep(2 * time.Minute) // in fake time
 	synctest.Wait()
 }

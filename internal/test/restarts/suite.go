@@ -57,7 +57,7 @@ func Run(t *testing.T, target Target) {
 	for round := range target.Rounds {
 		e.round(round)
 	}
-	e.judge()
+	e.verify()
 	e.long()
 }
 
@@ -220,7 +220,7 @@ func answered(r dubbotest.Result, by string) (n int) {
 	return n
 }
 
-func (e *testCluster) judge() {
+func (e *testCluster) verify() {
 	for _, c := range e.callers {
 		r := c.node.StopStream()
 		calls, failed := sum(r.Replies), sum(r.Errors)

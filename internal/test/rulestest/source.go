@@ -22,8 +22,8 @@ type serverSource struct{ server documents }
 // second. Real processes do not share this limit.
 func SourceOf(server documents) sdk.Source { return serverSource{server} }
 
-// lookEvery is the interval between two reads of a document, about as long as a push takes.
-const lookEvery = 20 * time.Millisecond
+// checkInterval is the interval between two reads of a document, about as long as a push takes.
+const checkInterval = 20 * time.Millisecond
 
 func (s serverSource) Load(_ context.Context, dataID string) (string, error) {
 	text, _ := s.server.Config(sdk.Group, dataID)
@@ -34,7 +34,7 @@ func (s serverSource) Watch(dataID string, changed func(string)) (stop func(), e
 	ctx, cancel := context.WithCancel(context.Background())
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		tick := time.NewTicker(lookEvery)
+		tick := time.NewTicker(checkInterval)
 		defer tick.Stop()
 		for last := ""; ; {
 			if text, _ := s.server.Config(sdk.Group, dataID); text != last {

@@ -17,10 +17,10 @@ import (
 
 // Errors of a call.
 var (
-	errRefused = errors.New("connection refused")
-	errNobody  = errors.New("no instance")
-	errTimeout = errors.New("timeout")
-	errDead    = errors.New("the caller is dead")
+	errRefused    = errors.New("connection refused")
+	errNoInstance = errors.New("no instance")
+	errTimeout    = errors.New("timeout")
+	errDead       = errors.New("the caller is dead")
 )
 
 // retries is the number of retries of a call.
@@ -56,7 +56,7 @@ func (p *process) call(ctx context.Context, rq *request, n *node) error {
 
 // attempts tries instances until one answers.
 func (p *process) attempts(rq *request, n *node, pick func(*subscription) ([]instance, string)) error {
-	err, slow := errNobody, false
+	err, slow := errNoInstance, false
 	tried := map[instance]bool{}
 	for range 1 + retries {
 		list, text := pick(p.subs[n.service])

@@ -37,7 +37,7 @@ type checker struct {
 	stage        sdk.PerColor[sdk.Stage]
 	writes       map[string]int // by boot ID and revision
 	reports      map[string]int
-	said         map[string]string // content of the reports
+	reportLog    map[string]string // content of the reports
 	last         map[string]sdk.Report
 	active       atomic.Bool
 	allowEmpty   bool // instances of a colour die, so requests may leave it
@@ -53,7 +53,7 @@ type violation struct {
 func newChecker(w *simulation) *checker {
 	return &checker{
 		w: w, requests: map[string]int{}, crossings: map[string]int{}, shares: map[int64]sdk.PerColor[int]{},
-		roots: map[int64]*sdk.PerColor[int]{}, writes: map[string]int{}, reports: map[string]int{}, said: map[string]string{}, last: map[string]sdk.Report{},
+		roots: map[int64]*sdk.PerColor[int]{}, writes: map[string]int{}, reports: map[string]int{}, reportLog: map[string]string{}, last: map[string]sdk.Report{},
 	}
 }
 
@@ -238,8 +238,8 @@ func (c *checker) reported(p *process, r sdk.Report) {
 		c.reports[key]++
 	}
 	n := c.reports[key]
-	c.said[key] += fmt.Sprintf("\n        %7.1f %+v index %d %v", c.w.now(), ch, r.Index, r.Problems)
-	said := c.said[key]
+	c.reportLog[key] += fmt.Sprintf("\n        %7.1f %+v index %d %v", c.w.now(), ch, r.Index, r.Problems)
+	said := c.reportLog[key]
 	c.mu.Unlock()
 	c.w.note("%s reports %d: revision %d converged %d blind %v in flight %v starts %v index %d", p.id.Boot, r.Seq, ch.Revision, ch.Converged, ch.Blind, ch.InFlight, ch.Starts, r.Index)
 	if n > maxReports {

@@ -105,9 +105,9 @@ func silent(c config) config {
 	return c
 }
 
-// TestHole05NobodyDecidedAtTheRoot covers two services outside the channel that receive a new share
+// TestHole05NoDecisionAtTheRoot covers two services outside the channel that receive a new share
 // at different times and decide differently for calls of the same request.
-func TestHole05NobodyDecidedAtTheRoot(t *testing.T) {
+func TestHole05NoDecisionAtTheRoot(t *testing.T) {
 	holdsAndBreaks(t, "I1", mutant{rootDecision: true}, func(seed uint64) config {
 		c := directed(gray(seed, func(w *simulation) {
 			_, err := w.store.Share(w.ctx, channelName, sdk.PerColor[int]{Blue: 9, Green: 1})
@@ -168,9 +168,9 @@ func TestHole07OldLastGoodFile(t *testing.T) {
 	holdsAndBreaks(t, "I3", mutant{freshStart: true}, func(seed uint64) config { return directed(closing(seed, (*simulation).closeAndJoin)) })
 }
 
-// TestHole08NobodyToWaitFor covers a service without a process of the colour that is not called at
+// TestHole08NoProcessToWaitFor covers a service without a process of the colour that is not called at
 // the moment, so that no caller reports its absence.
-func TestHole08NobodyToWaitFor(t *testing.T) {
+func TestHole08NoProcessToWaitFor(t *testing.T) {
 	script := func(w *simulation) {
 		_, err := w.store.With(store.WithTimeout(300*tick)).Open(w.ctx, channelName, sdk.Blue)
 		var wait *store.WaitError
@@ -271,7 +271,7 @@ func TestHole13BothColoursLeave(t *testing.T) {
 		})
 		w.wait(300)
 	})))
-	c.limits.jitter, c.lookDelay = 0, 5*tick
+	c.limits.jitter, c.checkDelay = 0, 5*tick
 	c.rulesDelay = map[string]time.Duration{"A-blue": 40 * tick, "A-green": 29 * tick}
 	if got := run(t, c).broke("I6"); len(got) == 0 {
 		t.Error("published past the rules, a swap leaves A with an instance: the schedule does not show what it is about")
@@ -330,7 +330,7 @@ func TestHole14TwoChannelsOneService(t *testing.T) {
 					_, err := s.Activate(w.ctx, channel, sdk.Release{ID: "r1"})
 					w.mayLose(err)
 				}
-				w.beside(5, func() { activate(second) }, func(w *simulation) {
+				w.inParallel(5, func() { activate(second) }, func(w *simulation) {
 					time.Sleep(w.delay(5))
 					activate(channelName)
 				})

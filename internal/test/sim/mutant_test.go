@@ -51,7 +51,7 @@ func TestMutantsAreCaught(t *testing.T) {
 	} {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
-			for seed := range uint64(patience) {
+			for seed := range uint64(maxMutantRuns) {
 				c := m.make(seed + 1)
 				c.without = m.without
 				if found := run(t, c).broke(m.rule); len(found) > 0 {
@@ -59,13 +59,13 @@ func TestMutantsAreCaught(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("%d runs did not break %s", patience, m.rule)
+			t.Errorf("%d runs did not break %s", maxMutantRuns, m.rule)
 		})
 	}
 }
 
-// patience is the maximum number of runs until a mutant must be detected.
-const patience = 60
+// maxMutantRuns is the maximum number of runs until a mutant must be detected.
+const maxMutantRuns = 60
 
 // closeAndJoin closes blue and starts a process with an old last-good file.
 func (w *simulation) closeAndJoin() {

@@ -63,7 +63,7 @@ func TestReleaseByPlan(t *testing.T) {
 // deploy restarts the processes of a colour and waits for the warm-up time.
 func (w *simulation) deploy(services []string, color sdk.Color) {
 	var all sync.WaitGroup
-	for _, s := range estate() {
+	for _, s := range allProcesses() {
 		if s.color == color && strings.Contains(strings.Join(services, " "), s.service) {
 			all.Go(func() { w.restart(s) })
 		}

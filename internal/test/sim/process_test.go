@@ -271,9 +271,9 @@ func (p *process) viewDelay(service string) time.Duration {
 	return p.delay("view "+service, p.w.cfg.limits.view)
 }
 
-func (p *process) lookDelay() time.Duration {
-	if p.w.cfg.lookDelay > 0 {
-		return p.w.cfg.lookDelay
+func (p *process) checkDelay() time.Duration {
+	if p.w.cfg.checkDelay > 0 {
+		return p.w.cfg.checkDelay
 	}
 	return p.delay("look", 3)
 }

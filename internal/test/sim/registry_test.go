@@ -106,15 +106,15 @@ func (r *registryServer) notify(service string) {
 	now := r.enabled(service)
 	for _, s := range r.subs[service] {
 		if r.w.cfg.lossy && s.p.random("lost view", r.w.cfg.limits.lost) == 0 {
-			time.AfterFunc(60*tick+s.p.delay("heal", 60), func() { r.tell(s) })
+			time.AfterFunc(60*tick+s.p.delay("heal", 60), func() { r.updateSubscription(s) })
 			continue
 		}
 		time.AfterFunc(s.p.viewDelay(service), func() { s.set(now) })
 	}
 }
 
-// tell updates a subscription to the current state.
-func (r *registryServer) tell(s *subscription) {
+// updateSubscription updates a subscription to the current state.
+func (r *registryServer) updateSubscription(s *subscription) {
 	r.mu.Lock()
 	now := r.enabled(s.service)
 	r.mu.Unlock()
@@ -126,7 +126,7 @@ func (r *registryServer) subscribe(p *process, service string) *subscription {
 	r.mu.Lock()
 	r.subs[service] = append(r.subs[service], s)
 	r.mu.Unlock()
-	r.tell(s)
+	r.updateSubscription(s)
 	return s
 }
 
@@ -205,7 +205,7 @@ func (n naming) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.In
 		}
 	}
 	r.mu.Unlock()
-	time.Sleep(n.p.lookDelay())
+	time.Sleep(n.p.checkDelay())
 	return list, nil
 }
 

@@ -135,9 +135,9 @@ func (w *simulation) abort(hard bool) {
 	time.Sleep(100 * tick)
 }
 
-// beside runs f and work at the same time and waits for both. f starts after a random delay of up
+// inParallel runs f and work at the same time and waits for both. f starts after a random delay of up
 // to limit ticks.
-func (w *simulation) beside(limit int, f func(), work func(*simulation)) {
+func (w *simulation) inParallel(limit int, f func(), work func(*simulation)) {
 	var both sync.WaitGroup
 	both.Go(func() {
 		time.Sleep(w.delay(limit))
@@ -150,9 +150,9 @@ func (w *simulation) beside(limit int, f func(), work func(*simulation)) {
 // withRestart restarts a random process with the SDK during the work of the operator.
 func withRestart(work func(*simulation)) func(*simulation) {
 	return func(w *simulation) {
-		all := slices.DeleteFunc(estate(), func(s spec) bool { return s.plain })
+		all := slices.DeleteFunc(allProcesses(), func(s spec) bool { return s.plain })
 		s := all[w.random(len(all))]
-		w.beside(600, func() { w.restart(s) }, work)
+		w.inParallel(600, func() { w.restart(s) }, work)
 	}
 }
 
@@ -160,14 +160,14 @@ func withRestart(work func(*simulation)) func(*simulation) {
 func withJoin(work func(*simulation)) func(*simulation) {
 	return func(w *simulation) {
 		s := spec{service: []string{"A", "B", "C"}[w.random(3)], color: sdk.Colors[w.random(2)], n: 3, lastGood: w.oldFile()}
-		w.beside(600, func() { w.start(s) }, work)
+		w.inParallel(600, func() { w.start(s) }, work)
 	}
 }
 
 // late returns a config in which blue is opened before C has a blue process.
 func late(seed uint64) config {
 	c := opening(seed, func(w *simulation) {
-		w.beside(400, func() {
+		w.inParallel(400, func() {
 			time.Sleep(200 * tick)
 			for _, s := range w.cfg.skip {
 				w.start(s)
@@ -185,7 +185,7 @@ var noBlueC = []spec{{service: "C", color: sdk.Blue, n: 1}, {service: "C", color
 func (w *simulation) closeAndRestart() {
 	w.close()
 	var all sync.WaitGroup
-	for _, s := range estate() {
+	for _, s := range allProcesses() {
 		if s.color == sdk.Blue && w.random(2) == 0 {
 			all.Go(func() { w.restart(s) })
 		}
@@ -198,7 +198,7 @@ func (w *simulation) closeAndRestart() {
 // issue a certificate while the gateway may still send calls.
 func (w *simulation) closeCutOff() {
 	gateway := w.find("gateway-1.")[0]
-	w.beside(100, gateway.cutOff, func(w *simulation) {
+	w.inParallel(100, gateway.cutOff, func(w *simulation) {
 		time.Sleep(w.delay(120))
 		w.closeHeld(gateway)
 	})
@@ -242,7 +242,7 @@ func (w *simulation) rampAndKill() {
 			}
 		}
 	}
-	w.beside(300, kill, func(w *simulation) {
+	w.inParallel(300, kill, func(w *simulation) {
 		_, err := w.store.With(store.WithTimeout(300*tick)).Share(w.ctx, channelName, sdk.PerColor[int]{Blue: 3, Green: 1})
 		var wait *store.WaitError
 		if err != nil && !errors.As(err, &wait) {
@@ -255,7 +255,7 @@ func (w *simulation) rampAndKill() {
 // twoOperators lets two independent operators work at the same time.
 func (w *simulation) twoOperators() {
 	bob := w.operator("bob")
-	w.beside(500, func() {
+	w.inParallel(500, func() {
 		for range 3 {
 			w.mayLose(w.meddle(bob))
 		}
@@ -295,7 +295,7 @@ func (w *simulation) mayLose(err error) {
 func (w *simulation) swap() {
 	w.check.allowCross = true // hard aborts may break requests
 	bob := w.operator("bob")
-	w.beside(40, func() {
+	w.inParallel(40, func() {
 		_, err := bob.Abort(w.ctx, channelName, sdk.Green, true)
 		w.mayLose(err)
 		_, err = bob.Open(w.ctx, channelName, sdk.Blue)

@@ -30,7 +30,7 @@ func TestInvariants(t *testing.T) {
 				}
 				sum.add(c)
 			}
-			sum.judge(t)
+			sum.verify(t)
 		})
 	}
 }
@@ -58,8 +58,8 @@ func (s *total) add(c *checker) {
 	s.certificates += c.certificates
 }
 
-// judge checks the shares of all roots and logs the totals.
-func (s *total) judge(t *testing.T) {
+// verify checks the shares of all roots and logs the totals.
+func (s *total) verify(t *testing.T) {
 	t.Helper()
 	for share, n := range s.roots {
 		if p := chance(n.Blue, n.Blue+n.Green, share); p < falseAlarm {

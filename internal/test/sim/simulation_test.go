@@ -78,7 +78,7 @@ type config struct {
 	// Fixed delays, by prefix of the boot ID ("A-blue") or by "caller>service".
 	rulesDelay map[string]time.Duration
 	viewDelay  map[string]time.Duration
-	lookDelay  time.Duration
+	checkDelay time.Duration
 
 	script func(*simulation)
 }
@@ -125,7 +125,7 @@ func inBubble(t *testing.T, cfg config) *checker {
 	w.config, w.registry = newConfigServer(w), newRegistryServer(w)
 	w.store = w.operator("ann")
 	w.prepare()
-	for _, s := range estate() {
+	for _, s := range allProcesses() {
 		if !cfg.empty && !slices.Contains(cfg.skip, s) {
 			w.start(s)
 		}
@@ -212,8 +212,8 @@ func (w *simulation) put(dataID string, v interface{ Document() (string, error) 
 	w.config.put(dataID, doc)
 }
 
-// estate returns all processes.
-func estate() (all []spec) {
+// allProcesses returns all processes.
+func allProcesses() (all []spec) {
 	for n := range 2 {
 		for _, s := range []string{"A", "B", "C"} {
 			for _, c := range sdk.Colors {

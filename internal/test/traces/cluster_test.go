@@ -135,17 +135,17 @@ func (w *testCluster) config(service, color string, calls ...string) dubbotest.C
 	return cfg
 }
 
-// fleet contains the processes. In the channel, a calls b, c and x. Outside the channel, x and z
+// processGroup contains the processes. In the channel, a calls b, c and x. Outside the channel, x and z
 // call b; z does not have the SDK.
-type fleet struct {
+type processGroup struct {
 	gateway, x *dubbotest.Node
 	blue       map[string]*dubbotest.Node
 	green      map[string]*dubbotest.Node
 }
 
-func (w *testCluster) fleet() *fleet {
+func (w *testCluster) fleet() *processGroup {
 	w.t.Helper()
-	f := &fleet{blue: map[string]*dubbotest.Node{}, green: map[string]*dubbotest.Node{}}
+	f := &processGroup{blue: map[string]*dubbotest.Node{}, green: map[string]*dubbotest.Node{}}
 	var all []*dubbotest.Node // the processes start in parallel
 	spawn := func(service, color string, calls ...string) *dubbotest.Node {
 		cfg := w.config(service, color, calls...)

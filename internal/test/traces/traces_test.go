@@ -20,7 +20,7 @@ func TestSchedules(t *testing.T) {
 	f := w.fleet()
 	for _, s := range []struct {
 		name string
-		run  func(*testCluster, *fleet)
+		run  func(*testCluster, *processGroup)
 	}{
 		{"registered is not seen", (*testCluster).registeredIsNotSeen},
 		{"a request outside the channel holds the close", (*testCluster).requestOutsideTheChannelHoldsTheClose},
@@ -39,7 +39,7 @@ func TestSchedules(t *testing.T) {
 
 // registeredIsNotSeen covers a process b-blue that is registered while the instance list of a-blue
 // is still older. Opening must wait for a-blue's list and name a-blue. No request may cross.
-func (w *testCluster) registeredIsNotSeen(f *fleet) {
+func (w *testCluster) registeredIsNotSeen(f *processGroup) {
 	w.blueOut()
 	w.dev.HoldPushes(w.naming(f.blue["a"].Cfg.Port))
 	opened := background(func() error { _, err := w.store.Open(w.ctx, channel, sdk.Blue); return err })
@@ -66,7 +66,7 @@ func enabled(w *testCluster, service string, port int) bool {
 
 // requestOutsideTheChannelHoldsTheClose covers a blue request in x, outside the channel, while all
 // blue processes are idle. Closing must wait for this request.
-func (w *testCluster) requestOutsideTheChannelHoldsTheClose(f *fleet) {
+func (w *testCluster) requestOutsideTheChannelHoldsTheClose(f *processGroup) {
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{}))
 	w.must(w.store.Share(w.ctx, channel, sdk.PerColor[int]{Blue: 1}))
 	slow := background(func() error {
@@ -102,7 +102,7 @@ func stage(w *testCluster, c sdk.Color) sdk.Stage {
 
 // lostCallerHoldsTheClose covers a caller that Nacos has lost although it is running. It continues
 // with old rules. Closing must wait, name the caller, and issue no certificate.
-func (w *testCluster) lostCallerHoldsTheClose(f *fleet) {
+func (w *testCluster) lostCallerHoldsTheClose(f *processGroup) {
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{}))
 	before := len(w.dev.Clients())
 	w.dev.ExcludeClient(func(c devstack.Conn) bool { return hasSubscribed(c, "x.a") || c.Publishes("agent.gateway") })
@@ -129,7 +129,7 @@ func hasSubscribed(c devstack.Conn, iface string) bool {
 
 // oldLastGoodFileIsNotFollowed covers a new process with an old last-good file that contains no
 // release. The process must still start drained.
-func (w *testCluster) oldLastGoodFileIsNotFollowed(f *fleet) {
+func (w *testCluster) oldLastGoodFileIsNotFollowed(f *processGroup) {
 	w.blueOut()
 	f.blue["b"].Stop()
 	cfg := w.config("b", "blue", "c")
@@ -156,7 +156,7 @@ func (w *testCluster) oldLastGoodFileIsNotFollowed(f *fleet) {
 
 // openingWaitsForEveryService covers a service without a blue process. Opening must wait and name
 // the service.
-func (w *testCluster) openingWaitsForEveryService(f *fleet) {
+func (w *testCluster) openingWaitsForEveryService(f *processGroup) {
 	w.blueOut()
 	f.blue["c"].Stop()
 	opened := background(func() error { _, err := w.store.Open(w.ctx, channel, sdk.Blue); return err })
@@ -170,7 +170,7 @@ func (w *testCluster) openingWaitsForEveryService(f *fleet) {
 
 // plainHopCrossesOnceOnly covers a process without the SDK. It forwards the decision but picks any
 // instance. After this process, a request must not move from new code back to old code.
-func (w *testCluster) plainHopCrossesOnceOnly(f *fleet) {
+func (w *testCluster) plainHopCrossesOnceOnly(f *processGroup) {
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{}))
 	r := f.gateway.Call("x.z", "x.b(x.c;x.c)", calls, 4)
 	for err, n := range r.Errors {
@@ -185,7 +185,7 @@ func (w *testCluster) plainHopCrossesOnceOnly(f *fleet) {
 
 // correctionIsForTheCallOnly covers a service c without a blue instance. Only the calls to c may go
 // to green; all other calls of the request stay on blue.
-func (w *testCluster) correctionIsForTheCallOnly(f *fleet) {
+func (w *testCluster) correctionIsForTheCallOnly(f *processGroup) {
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{}))
 	w.must(w.store.Share(w.ctx, channel, sdk.PerColor[int]{Blue: 1}))
 	f.blue["c"].Kill()
@@ -210,7 +210,7 @@ func (w *testCluster) correctionIsForTheCallOnly(f *fleet) {
 
 // abortLetsRequestsEnd checks that an abort changes the share immediately and the registration
 // later, so that in-flight requests finish on blue.
-func (w *testCluster) abortLetsRequestsEnd(f *fleet) {
+func (w *testCluster) abortLetsRequestsEnd(f *processGroup) {
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{}))
 	w.must(w.store.Share(w.ctx, channel, sdk.PerColor[int]{Blue: 1}))
 	under := background(func() error {
@@ -236,7 +236,7 @@ func (w *testCluster) abortLetsRequestsEnd(f *fleet) {
 
 // noSwapOfColours checks that control refuses to close a colour while the other one is not in
 // service.
-func (w *testCluster) noSwapOfColours(*fleet) {
+func (w *testCluster) noSwapOfColours(*processGroup) {
 	w.blueOut()
 	_, err := w.store.Close(w.ctx, channel, sdk.Green)
 	if rule, ok := errors.AsType[*store.RuleError](err); !ok {
@@ -248,7 +248,7 @@ func (w *testCluster) noSwapOfColours(*fleet) {
 
 // oneActiveChannelPerService activates two channels with a common service. The second activation
 // must fail before it publishes anything.
-func (w *testCluster) oneActiveChannelPerService(*fleet) {
+func (w *testCluster) oneActiveChannelPerService(*processGroup) {
 	w.must(w.store.Create(w.ctx, "other", []string{"c", "d"}))
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{}))
 	if _, err := w.store.Activate(w.ctx, "other", sdk.Release{}); err == nil || !strings.Contains(err.Error(), "c") {

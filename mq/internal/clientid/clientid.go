@@ -87,15 +87,15 @@ func Process(clientID string) (p sdk.Caller, ok bool) {
 
 // Processes returns the processes behind the client IDs, and the number of clients that do not use
 // this SDK.
-func Processes(clientIDs []string) (own []sdk.Caller, strangers int) {
+func Processes(clientIDs []string) (own []sdk.Caller, foreign int) {
 	for _, id := range clientIDs {
 		if p, ok := Process(id); ok {
 			own = append(own, p)
 		} else {
-			strangers++
+			foreign++
 		}
 	}
-	return own, strangers
+	return own, foreign
 }
 
 // Is reports whether the client ID contains the instance name.

@@ -37,12 +37,12 @@ func TestProcess(t *testing.T) {
 			t.Errorf("%q: %+v, %t; want %+v, %t", tt.id, p, ok, tt.want, tt.ok)
 		}
 	}
-	if own, strangers := clientid.Processes(ids); !slices.Equal(own, []sdk.Caller{{Color: sdk.Blue}, {Color: sdk.Green}, {}, {Lane: "f-1_b"}}) || strangers != 7 {
-		t.Errorf("members %+v and %d strangers", own, strangers)
+	if own, foreign := clientid.Processes(ids); !slices.Equal(own, []sdk.Caller{{Color: sdk.Blue}, {Color: sdk.Green}, {}, {Lane: "f-1_b"}}) || foreign != 7 {
+		t.Errorf("members %+v and %d strangers", own, foreign)
 	}
 }
 
-func TestInstancesAreTold(t *testing.T) {
+func TestInstancesAreRecognized(t *testing.T) {
 	names := clientid.New(sdk.Identity{})
 	if a, b := names.Next(), names.Next(); a == b || !clientid.Is("x@"+a, a) || clientid.Is("x@"+a, b) || clientid.Is("x@"+a+"0", a) {
 		t.Errorf("instances %q and %q", a, b)

@@ -30,7 +30,7 @@ var defects = map[string]struct{ file, code string }{
 		err error
 		}`},
 	"stale_hash_ring.go": {"cluster/loadbalance/consistenthashing/loadbalance.go", `b, err := json.Marshal(invoker)`},
-	"unsent_call.go":     {"cluster/cluster/failover/cluster_invoker.go", nobodyAvailable},
+	"unsent_call.go":     {"cluster/cluster/failover/cluster_invoker.go", noProviderText},
 	"weight_reconnect.go": {"registry/directory/directory.go",
 		`if common.GetCompareURLEqualFunc()(newUrl, cacheInvoker.(protocolbase.Invoker).GetURL()) {`},
 }

@@ -12,28 +12,28 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/remoting"
 )
 
-// toldDirectory records the calls that it receives.
-type toldDirectory struct {
-	removed []string // with RemoveClosingInstance, which makes dubbo-go remember the address
-	told    []string // with Notify, like removals by the registry
+// recordingDirectory records the calls that it receives.
+type recordingDirectory struct {
+	removed  []string // with RemoveClosingInstance, which makes dubbo-go remember the address
+	notified []string // with Notify, like removals by the registry
 }
 
-func (d *toldDirectory) RemoveClosingInstance(key string) bool {
+func (d *recordingDirectory) RemoveClosingInstance(key string) bool {
 	d.removed = append(d.removed, key)
 	return true
 }
 
-func (d *toldDirectory) Notify(e *dubboregistry.ServiceEvent) {
+func (d *recordingDirectory) Notify(e *dubboregistry.ServiceEvent) {
 	if e.Action == remoting.EventTypeDel {
-		d.told = append(d.told, e.Key())
+		d.notified = append(d.notified, e.Key())
 	}
 }
 
-func (d *toldDirectory) NotifyAll([]*dubboregistry.ServiceEvent, func()) {}
+func (d *recordingDirectory) NotifyAll([]*dubboregistry.ServiceEvent, func()) {}
 
 // An instance that announces its stop is removed, and its address remains usable.
 func TestClosingInstanceIsNotRemembered(t *testing.T) {
-	dir, service := &toldDirectory{}, "x.closing"
+	dir, service := &recordingDirectory{}, "x.closing"
 	all := graceful_shutdown.DefaultClosingDirectoryRegistry()
 	all.Register(service, dir)
 	url := common.NewURLWithOptions(common.WithParamsValue(constant.InterfaceKey, service), common.WithPath("/"+service))
@@ -46,7 +46,7 @@ func TestClosingInstanceIsNotRemembered(t *testing.T) {
 	graceful_shutdown.DefaultClosingEventHandler().HandleClosingEvent(graceful_shutdown.ClosingEvent{
 		Source: "triple-health-watch", InstanceKey: "tri://10.0.0.1:20000", ServiceKey: service,
 	})
-	if want := []string{"tri://10.0.0.1:20000"}; len(dir.removed) > 0 || !slices.Equal(dir.told, want) {
-		t.Errorf("removed %q and told %q, want none and %q", dir.removed, dir.told, want)
+	if want := []string{"tri://10.0.0.1:20000"}; len(dir.removed) > 0 || !slices.Equal(dir.notified, want) {
+		t.Errorf("removed %q and told %q, want none and %q", dir.removed, dir.notified, want)
 	}
 }

@@ -19,16 +19,16 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 )
 
-// errNobodyChosen means that dubbo-go selected no instance although the list contained one.
-var errNobodyChosen = fmt.Errorf("rpc: the only instance was given up before it was called: %w", base.ErrDestroyedInvoker)
+// errNoInstanceSelected means that dubbo-go selected no instance although the list contained one.
+var errNoInstanceSelected = fmt.Errorf("rpc: the only instance was given up before it was called: %w", base.ErrDestroyedInvoker)
 
-// attempt makes a call. It returns errNobodyChosen if a cluster called a nil invoker.
+// attempt makes a call. It returns errNoInstanceSelected if a cluster called a nil invoker.
 func attempt(ctx context.Context, next base.Invoker, inv base.Invocation) (res result.Result) {
 	defer func() {
 		switch r := recover(); {
 		case r == nil:
-		case calledNobody(r):
-			res = &result.RPCResult{Err: errNobodyChosen}
+		case isNilInvokerPanic(r):
+			res = &result.RPCResult{Err: errNoInstanceSelected}
 		default:
 			panic(r) //nolint:forbidigo // somebody else's goes on
 		}
@@ -39,9 +39,9 @@ func attempt(ctx context.Context, next base.Invoker, inv base.Invocation) (res r
 // clusterPath is the package path of dubbo-go's clusters.
 const clusterPath = "dubbo.apache.org/dubbo-go/v3/cluster/cluster/"
 
-// calledNobody reports whether the panic comes directly from one of dubbo-go's clusters, and not
+// isNilInvokerPanic reports whether the panic comes directly from one of dubbo-go's clusters, and not
 // from a filter or protocol below it. It must run in a deferred function.
-func calledNobody(r any) bool {
+func isNilInvokerPanic(r any) bool {
 	var failed runtime.Error
 	if err, ok := r.(error); !ok || !errors.As(err, &failed) {
 		return false

@@ -29,9 +29,9 @@ func Invoke(ctx context.Context, next base.Invoker, inv base.Invocation) result.
 	return attempt(ctx, next, inv)
 }
 
-// nobodyAvailable is part of the error text of dubbo-go's failover cluster when it selected no
+// noProviderText is part of the error text of dubbo-go's failover cluster when it selected no
 // instance. The error has no type of its own.
-const nobodyAvailable = "No provider is available because can't connect server"
+const noProviderText = "No provider is available because can't connect server"
 
 // unsent reports whether the error means that the call was never sent. url is the URL of the
 // reference.
@@ -39,12 +39,12 @@ func unsent(err error, url *common.URL) bool {
 	switch {
 	case err == nil:
 		return false
-	case errors.Is(err, errNobodyChosen):
+	case errors.Is(err, errNoInstanceSelected):
 		return true
 	case errors.Is(err, base.ErrDestroyedInvoker), errors.Is(err, base.ErrClientClosed):
 		return oneByOne(url)
 	}
-	return strings.Contains(err.Error(), nobodyAvailable) && oneByOne(url)
+	return strings.Contains(err.Error(), noProviderText) && oneByOne(url)
 }
 
 // oneByOne reports whether the cluster of a reference calls one instance at a time, so that the

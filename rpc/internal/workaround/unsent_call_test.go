@@ -23,8 +23,8 @@ func TestCallThatNeverLeft(t *testing.T) {
 		want          error
 	}{
 		{"given up", constant.ClusterKeyFailfast, []error{base.ErrDestroyedInvoker, nil}, 2, nil},
-		{"nobody available", constant.ClusterKeyFailover, []error{errors.New(nobodyAvailable + "."), nil}, 2, nil},
-		{"nobody chosen", constant.ClusterKeyFailsafe, []error{errNobodyChosen, nil}, 2, nil},
+		{"nobody available", constant.ClusterKeyFailover, []error{errors.New(noProviderText + "."), nil}, 2, nil},
+		{"nobody chosen", constant.ClusterKeyFailsafe, []error{errNoInstanceSelected, nil}, 2, nil},
 		{"closed", constant.ClusterKeyFailover, []error{base.ErrClientClosed, nil}, 2, nil},
 		{"given up twice", constant.ClusterKeyFailfast, []error{base.ErrDestroyedInvoker, base.ErrDestroyedInvoker, nil}, 2, base.ErrDestroyedInvoker},
 		{"sent", constant.ClusterKeyFailfast, []error{sent, nil}, 1, sent},

@@ -92,18 +92,18 @@ func (c *Collector) End(r *Request, tree *Node, err error) {
 	}
 	for channel, colors := range c.channels.Colors(tree) {
 		if c.watches(channel, r) {
-			c.judge(r, tree, channel, colors)
+			c.verify(r, tree, channel, colors)
 		}
 	}
 }
 
 func (c *Collector) failed(r *Request, err error) {
 	c.v.Failed++
-	c.say(r.start.Format("15:04:05.000 ") + err.Error())
+	c.recordProblem(r.start.Format("15:04:05.000 ") + err.Error())
 }
 
-// say keeps the text of an error if there are fewer than maxErrors.
-func (c *Collector) say(text string) {
+// recordProblem keeps the text of an error if there are fewer than maxErrors.
+func (c *Collector) recordProblem(text string) {
 	if len(c.v.Errors) < maxErrors {
 		c.v.Errors = append(c.v.Errors, text)
 	}
@@ -127,8 +127,8 @@ func (c *Collector) watches(channel string, r *Request) bool {
 	return !since.IsZero() && !r.start.Before(since)
 }
 
-// judge checks the part of a request in one channel.
-func (c *Collector) judge(r *Request, tree *Node, channel string, colors sdk.Live) {
+// verify checks the part of a request in one channel.
+func (c *Collector) verify(r *Request, tree *Node, channel string, colors sdk.Live) {
 	if Crossed(colors) {
 		c.crossed(r, tree, channel)
 		return
@@ -160,7 +160,7 @@ func (c *Collector) crossed(r *Request, tree *Node, channel string) {
 	default:
 		c.v.Crossings.Outside++
 		if text, err := tree.Encode(); err == nil {
-			c.say(fmt.Sprintf("%s crossing in %s: %s", r.start.Format("15:04:05.000"), channel, text))
+			c.recordProblem(fmt.Sprintf("%s crossing in %s: %s", r.start.Format("15:04:05.000"), channel, text))
 		}
 	}
 }

@@ -111,9 +111,9 @@ func (j *jobs) fires() (all []time.Time) {
 	return all
 }
 
-// judge returns the totals and the descriptions of the problems. drained contains the periods in
+// verify returns the totals and the descriptions of the problems. drained contains the periods in
 // which no run may start.
-func (j *jobs) judge(drained []joblog.Span) (Jobs, []string) {
+func (j *jobs) verify(drained []joblog.Span) (Jobs, []string) {
 	v := joblog.Check(j.log, joblog.Rules{
 		Fires: map[string][]time.Time{j.Name: j.fires()}, Items: map[string]int{j.Name: j.Items}, Drained: drained,
 	})

@@ -90,15 +90,15 @@ func TestJobs(t *testing.T) {
 				if !s.Settled() {
 					t.Error("not settled after a whole fire")
 				}
-				s.judge(t, c.want, c.fails)
+				s.verify(t, c.want, c.fails)
 			})
 		})
 	}
 }
 
-// judge compares the verdict. The correct case has two trigger times for two shards, and one
+// verify compares the verdict. The correct case has two trigger times for two shards, and one
 // earlier start.
-func (s *shift) judge(t *testing.T, want Jobs, fails string) {
+func (s *shift) verify(t *testing.T, want Jobs, fails string) {
 	t.Helper()
 	want.Fires += 4
 	want.Starts += 5

@@ -45,9 +45,9 @@ func (s *Sample) Judge(minRoots int, alpha float64) string {
 	return ""
 }
 
-// judgeSamples checks all samples. The probability that any of them fails wrongly is at most
+// verifySamples checks all samples. The probability that any of them fails wrongly is at most
 // FamilyError.
-func judgeSamples(samples []*Sample, minRoots int) (failures []string) {
+func verifySamples(samples []*Sample, minRoots int) (failures []string) {
 	for _, s := range samples {
 		if f := s.Judge(minRoots, FamilyError/float64(len(samples))); f != "" {
 			failures = append(failures, f)

@@ -60,7 +60,7 @@ func (c *Collector) Verdict(expect Expect, writes []Write, took time.Duration, f
 	v.Writes = JudgeWrites(writes, c.changes)
 	v.Messages = c.messages.result()
 	var wrong []string
-	v.Jobs, wrong = c.jobs.judge(c.drained.spans(c.channels[c.jobs.Service]))
+	v.Jobs, wrong = c.jobs.verify(c.drained.spans(c.channels[c.jobs.Service]))
 	v.Errors = slices.Concat(v.Errors, wrong[:min(len(wrong), maxErrors)])
 	v.Failures = v.failures(expect, finished)
 	v.OK = len(v.Failures) == 0
@@ -98,5 +98,5 @@ func (v *Verdict) failures(expect Expect, finished error) (out []string) {
 	for version, n := range v.Wrong {
 		fail(version != expect.Faulty, "%d orders of version %s had a wrong total", n, version)
 	}
-	return append(out, judgeSamples(v.Samples, expect.Roots)...)
+	return append(out, verifySamples(v.Samples, expect.Roots)...)
 }

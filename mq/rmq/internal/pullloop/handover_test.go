@@ -116,7 +116,7 @@ func disturbed(t *testing.T, times int, disturb func(*rocketmq.Server)) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 4))
 	b := newBook()
 	for _, who := range []string{"first", "second"} {
-		start(t, patient(config(t, s, b.handler(who))))
+		start(t, withLongGrace(config(t, s, b.handler(who))))
 	}
 	p := newProducer(t, s)
 	stop := p.flow(4)
@@ -225,7 +225,7 @@ func TestTwoBrokers(t *testing.T) {
 	}
 	b := newBook()
 	for _, who := range []string{"first", "second"} {
-		c := patient(config(t, a, b.handler(who)))
+		c := withLongGrace(config(t, a, b.handler(who)))
 		c.Brokers, c.Route = brokers, route
 		start(t, c)
 	}
@@ -355,7 +355,7 @@ func TestLeaveAfterKill(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 2))
 	var seen atomic.Int64
-	c := patient(config(t, s, nil))
+	c := withLongGrace(config(t, s, nil))
 	c.Allocate = func(_ []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
 		seen.Store(int64(len(members)))
 		return nil

@@ -10,8 +10,8 @@ import (
 // revivePause is the pause between two attempts to reach a broker after its connection was lost.
 const revivePause = 200 * time.Millisecond
 
-// keep maintains the membership and the locks until all queues are given up.
-func (l *Loop) keep() {
+// maintainMembership maintains the membership and the locks until all queues are given up.
+func (l *Loop) maintainMembership() {
 	beat, renew := time.NewTicker(l.config.Times.Beat), time.NewTicker(l.config.Times.Renew)
 	defer beat.Stop()
 	defer renew.Stop()

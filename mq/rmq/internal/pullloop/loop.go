@@ -73,7 +73,7 @@ func Start(c Config) *Loop {
 	l.cluster = remoting.NewCluster(nil, remoting.Options{Credentials: c.Credentials, Asked: l.asked, Lost: l.lost})
 	l.learn(c.Brokers)
 	l.reroute.Store(true)
-	l.kept.Go(l.keep)
+	l.kept.Go(l.maintainMembership)
 	l.parts.Go(l.steer)
 	return l
 }

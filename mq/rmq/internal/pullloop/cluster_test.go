@@ -46,8 +46,8 @@ func config(t *testing.T, s *rocketmq.Server, handle func(*primitive.MessageExt)
 	}
 }
 
-// patient returns c with long grace periods, so that members have time to return on a slow machine.
-func patient(c pullloop.Config) pullloop.Config {
+// withLongGrace returns c with long grace periods, so that members have time to return on a slow machine.
+func withLongGrace(c pullloop.Config) pullloop.Config {
 	c.Times.Grace, c.Times.Settle = time.Minute, time.Minute
 	return c
 }

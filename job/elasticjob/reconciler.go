@@ -9,9 +9,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// keeper keeps the servers of one job in the required state. A single goroutine reads, evaluates
+// reconciler keeps the servers of one job in the required state. A single goroutine reads, evaluates
 // and writes the job.
-type keeper struct {
+type reconciler struct {
 	d      *Drainer
 	name   string
 	ctx    context.Context
@@ -20,21 +20,21 @@ type keeper struct {
 	past   history // only used by the goroutine
 
 	// Guarded by the drainer's mu.
-	looked bool
-	wants  sdk.PerColor[want] // the requirements on which now is based
-	now    judgement
+	checked bool
+	wants   sdk.PerColor[want] // the requirements on which now is based
+	now     evaluation
 }
 
-func (d *Drainer) newKeeper(name string) *keeper {
-	k := &keeper{d: d, name: name, wake: make(chan struct{}, 1)}
+func (d *Drainer) newKeeper(name string) *reconciler {
+	k := &reconciler{d: d, name: name, wake: make(chan struct{}, 1)}
 	k.ctx, k.cancel = context.WithCancel(d.ctx)
 	d.wg.Go(k.run)
 	return k
 }
 
-func (k *keeper) run() {
+func (k *reconciler) run() {
 	for k.ctx.Err() == nil {
-		pause.Until(k.ctx, k.wake, k.look())
+		pause.Until(k.ctx, k.wake, k.reconcile())
 	}
 }
 
@@ -46,11 +46,11 @@ const (
 	rest = 5
 )
 
-// look brings the job to the required state and publishes its status. It evaluates intermediate
+// reconcile brings the job to the required state and publishes its status. It evaluates intermediate
 // states but does not publish them: a server that has just started is enabled for a moment, which
-// means nothing by itself. look returns the delay until the next call; 0 means to wait for a
+// means nothing by itself. reconcile returns the delay until the next call; 0 means to wait for a
 // change.
-func (k *keeper) look() (wait time.Duration) {
+func (k *reconciler) reconcile() (wait time.Duration) {
 	wants := k.d.wants()
 	closed := wants.Blue.Closed || wants.Green.Closed
 	if !wants.Blue.Known && !wants.Green.Known {
@@ -64,21 +64,21 @@ func (k *keeper) look() (wait time.Duration) {
 		}
 		if err != nil {
 			if refused(err) {
-				k.tell(wants, failed(wants, Unknown, err))
+				k.publishStatus(wants, failed(wants, Unknown, err))
 			}
 			return k.d.cfg.Poll
 		}
 		k.d.answered()
-		var j judgement
-		j, k.past = judge(k.d.cfg, time.Now(), s, wants, k.past)
+		var j evaluation
+		j, k.past = evaluate(k.d.cfg, time.Now(), s, wants, k.past)
 		if len(j.Writes) == 0 {
-			k.tell(wants, j)
-			return k.patience(closed || watch != k.remembers(), j)
+			k.publishStatus(wants, j)
+			return k.recheckDelay(closed || watch != k.remembers(), j)
 		}
 		if err := k.write(j.Writes); err != nil {
 			k.d.log.Warn("bluegreen: cannot write to ElasticJob's tree", "job", k.name, "error", err)
 			if refused(err) {
-				k.tell(wants, j.with(wants, Reason{State: Stuck, Item: -1, Text: "cannot be written: " + err.Error()}))
+				k.publishStatus(wants, j.with(wants, Reason{State: Stuck, Item: -1, Text: "cannot be written: " + err.Error()}))
 			}
 			return k.d.cfg.Poll
 		}
@@ -86,8 +86,8 @@ func (k *keeper) look() (wait time.Duration) {
 	return k.d.cfg.Poll // other programs also write; publish the status after the next check
 }
 
-// patience returns the delay until the next check of a job that is in the required state.
-func (k *keeper) patience(more bool, j judgement) time.Duration {
+// recheckDelay returns the delay until the next check of a job that is in the required state.
+func (k *reconciler) recheckDelay(more bool, j evaluation) time.Duration {
 	switch {
 	case !more:
 		return 0
@@ -99,9 +99,9 @@ func (k *keeper) patience(more bool, j judgement) time.Duration {
 }
 
 // remembers reports whether the last check found records of disabled servers.
-func (k *keeper) remembers() bool { return k.past.last != nil && len(k.past.last.Records) > 0 }
+func (k *reconciler) remembers() bool { return k.past.last != nil && len(k.past.last.Records) > 0 }
 
-func (k *keeper) write(writes []write) error {
+func (k *reconciler) write(writes []write) error {
 	for _, w := range writes {
 		err := k.d.tree.apply(k.name, w)
 		if conflict(err) {
@@ -124,12 +124,12 @@ func (k *keeper) write(writes []write) error {
 }
 
 // failed returns the judgement for a job that could not be read.
-func failed(wants sdk.PerColor[want], s State, err error) judgement {
-	return judgement{}.with(wants, Reason{State: s, Item: -1, Text: err.Error()})
+func failed(wants sdk.PerColor[want], s State, err error) evaluation {
+	return evaluation{}.with(wants, Reason{State: s, Item: -1, Text: err.Error()})
 }
 
 // with adds a reason. The reason affects the state of the colours that must be drained.
-func (j judgement) with(wants sdk.PerColor[want], r Reason) judgement {
+func (j evaluation) with(wants sdk.PerColor[want], r Reason) evaluation {
 	for _, c := range sdk.Colors {
 		st := j.Status.Of(c)
 		st.Color = c
@@ -143,11 +143,11 @@ func (j judgement) with(wants sdk.PerColor[want], r Reason) judgement {
 	return j
 }
 
-// tell publishes a judgement as the current one.
-func (k *keeper) tell(wants sdk.PerColor[want], j judgement) {
+// publishStatus publishes a judgement as the current one.
+func (k *reconciler) publishStatus(wants sdk.PerColor[want], j evaluation) {
 	k.d.mu.Lock()
 	defer k.d.mu.Unlock()
-	changed := !k.looked || k.wants != wants
+	changed := !k.checked || k.wants != wants
 	for _, c := range sdk.Colors {
 		was, is := k.now.Status.Of(c), j.Status.Of(c)
 		is.Job = k.name
@@ -159,16 +159,16 @@ func (k *keeper) tell(wants sdk.PerColor[want], j judgement) {
 			k.log(is)
 		}
 	}
-	k.looked, k.wants, k.now = true, wants, j
+	k.checked, k.wants, k.now = true, wants, j
 	if changed {
 		k.d.recheck()
 	}
 }
 
-func (k *keeper) log(s JobStatus) {
-	told := k.d.log.Info
+func (k *reconciler) log(s JobStatus) {
+	reported := k.d.log.Info
 	if s.State >= Held {
-		told = k.d.log.Warn
+		reported = k.d.log.Warn
 	}
-	told("bluegreen: ElasticJob: " + s.String())
+	reported("bluegreen: ElasticJob: " + s.String())
 }

@@ -103,7 +103,7 @@ func leak(part float64) string {
 	return fmt.Sprintf("%.0f %%", 100*part)
 }
 
-func TestJudgement(t *testing.T) {
+func TestComparison(t *testing.T) {
 	for _, c := range []struct {
 		judge func(float64) string
 		part  float64

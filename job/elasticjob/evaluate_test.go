@@ -135,11 +135,11 @@ func TestStatus(t *testing.T) {
 				cfg = testConfig(t, tt.cfg)
 			}
 			var past history
-			var j judgement
+			var j evaluation
 			for _, look := range tt.looks {
 				s := drainedJob()
 				look.change(s)
-				j, past = judge(cfg, start.Add(look.after), s, closeBlue, past)
+				j, past = evaluate(cfg, start.Add(look.after), s, closeBlue, past)
 			}
 			got := j.Status.Blue
 			if got.State != tt.want {
@@ -171,36 +171,36 @@ func TestRestartUnderDrain(t *testing.T) {
 		restarted(s)
 		s.Servers[blue1] = server{statusDisabled, 5, 10, 61}
 	}
-	judged := func(looks ...func(*snapshot)) JobStatus {
+	evaluated := func(checks ...func(*snapshot)) JobStatus {
 		var past history
-		var j judgement
-		_, past = judge(cfg, start, drainedJob(), closeBlue, past)
-		for n, change := range looks {
+		var j evaluation
+		_, past = evaluate(cfg, start, drainedJob(), closeBlue, past)
+		for n, change := range checks {
 			s := drainedJob()
 			change(s)
-			j, past = judge(cfg, start.Add(time.Minute+time.Duration(n)*time.Millisecond), s, closeBlue, past)
+			j, past = evaluate(cfg, start.Add(time.Minute+time.Duration(n)*time.Millisecond), s, closeBlue, past)
 		}
 		return j.Status.Blue
 	}
-	if got := judged(restarted); got.State != Draining || !strings.Contains(got.String(), "not disabled yet") {
+	if got := evaluated(restarted); got.State != Draining || !strings.Contains(got.String(), "not disabled yet") {
 		t.Errorf("while it is enabled: got %s", got)
 	}
-	if got := judged(restarted, again); got.State != Drained || got.Starts != 0 {
+	if got := evaluated(restarted, again); got.State != Drained || got.Starts != 0 {
 		t.Errorf("disabled again: got %s with %d starts, want it drained as before", got, got.Starts)
 	}
 	short := func(s *snapshot) {
 		again(s)
 		s.Items[1] = item{Owner: blue1 + "@-@9", Changes: 9}
 	}
-	if got := judged(restarted, short); got.State != Draining || got.Starts != 1 {
+	if got := evaluated(restarted, short); got.State != Draining || got.Starts != 1 {
 		t.Errorf("an item was given to it, and something happened to that: got %s with %d starts, want a start", got, got.Starts)
 	}
 	spread := func(s *snapshot) { s.Items[1] = item{Owner: green2 + "@-@1", Changes: 9} }
-	if got := judged(spread); got.State != Drained || got.Starts != 0 {
+	if got := evaluated(spread); got.State != Drained || got.Starts != 0 {
 		t.Errorf("items were divided anew among green: got %s with %d starts", got, got.Starts)
 	}
 	old := func(s *snapshot) { s.Items[1] = item{Owner: blue1 + "@-@7", Changes: 5} }
-	if got := judged(old, spread); got.State != Drained || got.Starts != 0 {
+	if got := evaluated(old, spread); got.State != Drained || got.Starts != 0 {
 		t.Errorf("items have left the disabled server: got %s with %d starts", got, got.Starts)
 	}
 }
@@ -208,7 +208,7 @@ func TestRestartUnderDrain(t *testing.T) {
 func TestWarnings(t *testing.T) {
 	s := drainedJob()
 	s.Config = &jobConfig{Failover: true, StaticSharding: true, Strategy: "SINGLE_SHARDING_BALANCE"}
-	j, _ := judge(testConfig(t), start, s, closeBlue, history{})
+	j, _ := evaluate(testConfig(t), start, s, closeBlue, history{})
 	text := strings.Join(j.Status.Blue.Warnings, "\n")
 	for _, want := range []string{"monitorExecution", "failover", "SINGLE_SHARDING_BALANCE", "staticSharding"} {
 		if !strings.Contains(text, want) {
@@ -223,14 +223,14 @@ func TestForgottenResharding(t *testing.T) {
 	cfg := testConfig(t)
 	forgotten := func(change ...func(*snapshot)) []write {
 		var past history
-		var j judgement
+		var j evaluation
 		for _, after := range []time.Duration{0, askAfter} {
 			s := drainedJob()
 			s.Items[0] = item{Owner: blue1 + "@-@7", Changes: 1}
 			for _, f := range change {
 				f(s)
 			}
-			j, past = judge(cfg, start.Add(after), s, closeBlue, past)
+			j, past = evaluate(cfg, start.Add(after), s, closeBlue, past)
 		}
 		return j.Writes
 	}
@@ -260,7 +260,7 @@ func TestEnabledServerGetsItems(t *testing.T) {
 	} {
 		s := drainedJob()
 		tt.change(s)
-		j, _ := judge(testConfig(t), start, s, open, history{})
+		j, _ := evaluate(testConfig(t), start, s, open, history{})
 		if got := slices.ContainsFunc(j.Writes, func(w write) bool { return w.do == reshard }); got != tt.want {
 			t.Errorf("%s: writes %v, want resharding %t", name, j.Writes, tt.want)
 		}
@@ -279,7 +279,7 @@ func TestEnabledDuringResharding(t *testing.T) {
 	} {
 		s := drainedJob()
 		s.Resharding = true
-		j, past := judge(cfg, start, s, everyoneIn, history{})
+		j, past := evaluate(cfg, start, s, everyoneIn, history{})
 		if !enablesServer(j.Writes) {
 			t.Fatalf("%s: writes %v, want blue to be enabled", name, j.Writes)
 		}
@@ -288,7 +288,7 @@ func TestEnabledDuringResharding(t *testing.T) {
 			s := drainedJob()
 			s.Servers[blue1], s.Records, s.Resharding = server{statusEnabled, 4, 10, 31}, nil, i < 2
 			s.Items[0] = item{Owner: tt.owner + "@-@7", Changes: 7}
-			j, past = judge(cfg, start.Add(time.Duration(i)*askAfter), s, everyoneIn, past)
+			j, past = evaluate(cfg, start.Add(time.Duration(i)*askAfter), s, everyoneIn, past)
 			writes = append(writes, j.Writes...)
 		}
 		if want := slices.Repeat([]write{{do: reshard}}, tt.want); !slices.Equal(writes, want) {

@@ -114,7 +114,7 @@ func (m *model) available() (n int) {
 	return n
 }
 
-func TestJudgeProperties(t *testing.T) {
+func TestEvaluateProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := testConfig(t)
 		m := &model{byHand: map[string]bool{}, s: &snapshot{
@@ -134,9 +134,9 @@ func TestJudgeProperties(t *testing.T) {
 				m.happen(t, reconnects)
 			}
 			at = at.Add(time.Duration(rapid.IntRange(0, 12).Draw(t, "seconds")) * time.Second)
-			past = settle(t, cfg, m, at, wants, past)
+			past = applyUntilStable(t, cfg, m, at, wants, past)
 		}
-		settle(t, cfg, m, at, everyoneIn, past)
+		applyUntilStable(t, cfg, m, at, everyoneIn, past)
 		for ip, srv := range m.s.Servers {
 			if !m.s.live(ip) {
 				continue // its next start enables it
@@ -151,18 +151,18 @@ func TestJudgeProperties(t *testing.T) {
 	})
 }
 
-// settle applies the writes of judge until there are none left, and checks each step.
-func settle(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk.PerColor[want], past history) history {
+// applyUntilStable applies the writes of judge until there are none left, and checks each step.
+func applyUntilStable(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk.PerColor[want], past history) history {
 	for round := 0; ; round++ {
 		if round > 3 {
 			t.Fatal("it does not come to rest")
 		}
 		seen, before := clone(m.s), m.available()
-		j, next := judge(cfg, at, seen, wants, past)
+		j, next := evaluate(cfg, at, seen, wants, past)
 		if !reflect.DeepEqual(seen, m.s) {
 			t.Fatal("judging has changed what was seen")
 		}
-		if again, _ := judge(cfg, at, seen, wants, past); !reflect.DeepEqual(again, j) {
+		if again, _ := evaluate(cfg, at, seen, wants, past); !reflect.DeepEqual(again, j) {
 			t.Fatalf("the same look gives\n%+v and\n%+v", j, again)
 		}
 		past = next
@@ -186,7 +186,7 @@ func settle(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk.PerColor[
 }
 
 // checkDrained compares the reported status with the model.
-func checkDrained(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk.PerColor[want], j judgement, past history) {
+func checkDrained(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk.PerColor[want], j evaluation, past history) {
 	for _, c := range sdk.Colors {
 		st := j.Status.Of(c)
 		if (st.State == Active) == wants.Of(c).Closed {

@@ -23,9 +23,9 @@ type channel struct {
 	release *run.Record   // nil: the channel never had one
 }
 
-// look reads all channels, releases and reports once. A channel that cannot be read does not affect
+// readSnapshot reads all channels, releases and reports once. A channel that cannot be read does not affect
 // the others.
-func look(ctx context.Context, backend store.Backend, opts []store.Option) (*view, error) {
+func readSnapshot(ctx context.Context, backend store.Backend, opts []store.Option) (*view, error) {
 	s := store.New(&once{Backend: backend, docs: map[string]string{}}, opts...)
 	names, err := s.Channels(ctx)
 	if err != nil {

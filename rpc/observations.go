@@ -13,9 +13,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// lookAgain is the delay before the parts are checked again if the answer can change with time.
+// recheckDelay is the delay before the parts are checked again if the answer can change with time.
 // Each check sends a report.
-const lookAgain = 5 * time.Second
+const recheckDelay = 5 * time.Second
 
 // behind implements sdk.Part. It returns the colours to which the process is blind, and the colours
 // that are still listed although they are out. If one registry of a reference lacks a colour,
@@ -47,9 +47,9 @@ func (f *routers) behind(ch *sdk.Channel, compared func(iface, service string, s
 	blind, unsure := route.Blind(ch, client.Identity().Caller(), lists, partial, func(i int, service string, since time.Time) bool {
 		return compared(ifaces[i], service, since)
 	})
-	if unsure && f.looking.CompareAndSwap(false, true) {
-		time.AfterFunc(lookAgain, func() {
-			f.looking.Store(false)
+	if unsure && f.recheckPending.CompareAndSwap(false, true) {
+		time.AfterFunc(recheckDelay, func() {
+			f.recheckPending.Store(false)
 			client.Recheck()
 		})
 	}
@@ -69,21 +69,21 @@ func (in *Installed) compared(iface, service string, since time.Time) bool {
 	return found > 0 && missing == 0
 }
 
-// sights returns the observations of all references together.
-func (f *routers) sights() (all sdk.Sights) {
+// observations returns the observations of all references together.
+func (f *routers) observations() (all sdk.Sights) {
 	f.mu.Lock()
 	list := slices.Clone(f.list)
 	f.mu.Unlock()
 	for _, r := range list {
 		if v := r.view(); v != nil {
-			look(v, &all)
+			addObservations(v, &all)
 		}
 	}
 	return all
 }
 
-// look adds the observations from one list of instances.
-func look(v *view.View[base.Invoker], into *sdk.Sights) {
+// addObservations adds the observations from one list of instances.
+func addObservations(v *view.View[base.Invoker], into *sdk.Sights) {
 	v.Sights(into, func(x base.Invoker) (string, bool) {
 		url := x.GetURL()
 		if url == nil {
@@ -102,4 +102,4 @@ var _ sdk.Observer = part{}
 func (p part) Behind(ch *sdk.Channel) []string { return p.in.behind(ch) }
 
 // Observe implements sdk.Observer.
-func (p part) Observe() sdk.Sights { return p.in.routers.sights() }
+func (p part) Observe() sdk.Sights { return p.in.routers.observations() }

@@ -79,21 +79,21 @@ type facts struct {
 	asked  []time.Time // runs that were requested in the lane, sorted
 	stir   []time.Time // when shards may have moved to other processes
 
-	held spans
-	anew []time.Time // when a deleted agreement was written again
+	held      spans
+	rewritten []time.Time // when a deleted agreement was written again
 }
 
-// judge checks a log. It treats each shard as a separate job, because the shards do not all have to
+// verify checks a log. It treats each shard as a separate job, because the shards do not all have to
 // start for the same trigger times.
-func (f *facts) judge(entries []joblog.Entry, agreed []version, claims [][]version, rules joblog.Rules) joblog.Verdict {
+func (f *facts) verify(entries []joblog.Entry, agreed []version, claims [][]version, rules joblog.Rules) joblog.Verdict {
 	for i, v := range agreed {
 		a, err := ParseAgreement(v.text)
 		f.held.since(v.at, err == nil && a != nil && a.Hold != nil)
 		if i == 0 {
 			continue
 		}
-		if was, _ := ParseAgreement(agreed[i-1].text); !was.founded() {
-			f.anew = append(f.anew, v.at)
+		if was, _ := ParseAgreement(agreed[i-1].text); !was.coversBaseline() {
+			f.rewritten = append(f.rewritten, v.at)
 		}
 	}
 	items := make([][]joblog.Entry, len(claims))
@@ -175,7 +175,7 @@ func (f *facts) end(start joblog.Entry, runs []joblog.Entry) joblog.Entry {
 
 // chance returns the time by which a run must have started. ok is false if the run may be missing.
 func (f *facts) chance(fire, next time.Time, busy spans, able func(from, to time.Time) bool) (by time.Time, ok bool) {
-	if slices.ContainsFunc(f.anew, func(at time.Time) bool { return !fire.After(at.Add(skew)) && at.Before(next.Add(skew)) }) {
+	if slices.ContainsFunc(f.rewritten, func(at time.Time) bool { return !fire.After(at.Add(skew)) && at.Before(next.Add(skew)) }) {
 		return by, false
 	}
 	for from := fire; !from.Add(chance + skew).After(next); from = from.Add(time.Second) {
@@ -256,7 +256,7 @@ func (f *facts) claimed(claims []version) (busy spans, gone map[int64]bool) {
 			continue
 		}
 		// The loss is detected at the next trigger time.
-		if last := f.settled(lost).Add(f.period + takeover); last.Before(until) {
+		if last := f.stableSince(lost).Add(f.period + takeover); last.Before(until) {
 			until = last
 		}
 		busy = append(busy, span{v.at, until})
@@ -264,8 +264,8 @@ func (f *facts) claimed(claims []version) (busy spans, gone map[int64]bool) {
 	return busy, gone
 }
 
-// settled returns the time from which the shard has stayed on the same process for long enough.
-func (f *facts) settled(from time.Time) time.Time {
+// stableSince returns the time from which the shard has stayed on the same process for long enough.
+func (f *facts) stableSince(from time.Time) time.Time {
 	for _, at := range f.stir {
 		if at.After(from) && at.Sub(from) < f.period+takeover {
 			from = at

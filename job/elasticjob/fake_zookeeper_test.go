@@ -10,9 +10,9 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// zoo is an in-memory ZooKeeper with the features that this package needs. Only the newest client
+// fakeZooKeeper is an in-memory ZooKeeper with the features that this package needs. Only the newest client
 // gets events.
-type zoo struct {
+type fakeZooKeeper struct {
 	mu      sync.Mutex
 	nodes   map[string]*znode
 	zxid    int64
@@ -31,12 +31,12 @@ type znode struct {
 	stat zk.Stat
 }
 
-func newZoo() *zoo {
-	return &zoo{nodes: map[string]*znode{"/": {}}, watches: map[string]bool{}, event: func(zk.Event) {}, reading: func(string) {}}
+func newFakeZooKeeper() *fakeZooKeeper {
+	return &fakeZooKeeper{nodes: map[string]*znode{"/": {}}, watches: map[string]bool{}, event: func(zk.Event) {}, reading: func(string) {}}
 }
 
 // call starts a call and returns the configured fault.
-func (z *zoo) call() error {
+func (z *fakeZooKeeper) call() error {
 	z.mu.Lock()
 	hang, fault := z.hang, z.fault
 	z.reads++
@@ -47,48 +47,48 @@ func (z *zoo) call() error {
 	return fault
 }
 
-func (z *zoo) calls() int {
+func (z *fakeZooKeeper) calls() int {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	return z.reads
 }
 
-func (z *zoo) onRead(f func(path string)) {
+func (z *fakeZooKeeper) onRead(f func(path string)) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.reading = f
 }
 
-func (z *zoo) fail(err error) {
+func (z *fakeZooKeeper) fail(err error) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.fault = err
 }
 
-func (z *zoo) Children(p string) ([]string, *zk.Stat, error) {
+func (z *fakeZooKeeper) Children(p string) ([]string, *zk.Stat, error) {
 	names, stat, _, err := z.children(p, false)
 	return names, stat, err
 }
 
-func (z *zoo) ChildrenW(p string) ([]string, *zk.Stat, <-chan zk.Event, error) {
+func (z *fakeZooKeeper) ChildrenW(p string) ([]string, *zk.Stat, <-chan zk.Event, error) {
 	return z.children(p, true)
 }
 
 // connect replaces the current client.
-func (z *zoo) connect(event func(zk.Event)) {
+func (z *fakeZooKeeper) connect(event func(zk.Event)) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.event, z.watches = event, map[string]bool{}
 }
 
-func (z *zoo) watch(key string) {
+func (z *fakeZooKeeper) watch(key string) {
 	if z.watches[key] {
 		z.doubled++
 	}
 	z.watches[key] = true
 }
 
-func (z *zoo) children(p string, watch bool) ([]string, *zk.Stat, <-chan zk.Event, error) {
+func (z *fakeZooKeeper) children(p string, watch bool) ([]string, *zk.Stat, <-chan zk.Event, error) {
 	if err := z.call(); err != nil {
 		return nil, nil, nil, err
 	}
@@ -115,14 +115,16 @@ func (z *zoo) children(p string, watch bool) ([]string, *zk.Stat, <-chan zk.Even
 	return names, &stat, nil, nil
 }
 
-func (z *zoo) Get(p string) ([]byte, *zk.Stat, error) {
+func (z *fakeZooKeeper) Get(p string) ([]byte, *zk.Stat, error) {
 	data, stat, _, err := z.get(p, false)
 	return data, stat, err
 }
 
-func (z *zoo) GetW(p string) ([]byte, *zk.Stat, <-chan zk.Event, error) { return z.get(p, true) }
+func (z *fakeZooKeeper) GetW(p string) ([]byte, *zk.Stat, <-chan zk.Event, error) {
+	return z.get(p, true)
+}
 
-func (z *zoo) get(p string, watch bool) ([]byte, *zk.Stat, <-chan zk.Event, error) {
+func (z *fakeZooKeeper) get(p string, watch bool) ([]byte, *zk.Stat, <-chan zk.Event, error) {
 	if err := z.call(); err != nil {
 		return nil, nil, nil, err
 	}
@@ -143,7 +145,7 @@ func (z *zoo) get(p string, watch bool) ([]byte, *zk.Stat, <-chan zk.Event, erro
 	return []byte(n.data), &stat, nil, nil
 }
 
-func (z *zoo) Multi(ops ...any) ([]zk.MultiResponse, error) {
+func (z *fakeZooKeeper) Multi(ops ...any) ([]zk.MultiResponse, error) {
 	if err := z.call(); err != nil {
 		return nil, err
 	}
@@ -179,7 +181,7 @@ func (z *zoo) Multi(ops ...any) ([]zk.MultiResponse, error) {
 	return nil, nil
 }
 
-func (z *zoo) apply(op any) ([]zk.Event, error) {
+func (z *fakeZooKeeper) apply(op any) ([]zk.Event, error) {
 	switch op := op.(type) {
 	case *zk.CreateRequest:
 		parent := z.nodes[path.Dir(op.Path)]
@@ -217,7 +219,7 @@ func (z *zoo) apply(op any) ([]zk.Event, error) {
 }
 
 // fires removes the watches that match an event. It reports whether there were any.
-func (z *zoo) fires(e zk.Event) bool {
+func (z *fakeZooKeeper) fires(e zk.Event) bool {
 	keys := []string{"children " + e.Path, "data " + e.Path}
 	switch e.Type {
 	case zk.EventNodeChildrenChanged:
@@ -236,7 +238,7 @@ func (z *zoo) fires(e zk.Event) bool {
 
 // put writes a node and its missing parents, as operators and Java programs do. If session is not
 // 0, the node is ephemeral.
-func (z *zoo) put(p, data string, session int64) {
+func (z *fakeZooKeeper) put(p, data string, session int64) {
 	if dir := path.Dir(p); dir != "/" && !z.has(dir) {
 		z.put(dir, "", 0)
 	}
@@ -247,13 +249,13 @@ func (z *zoo) put(p, data string, session int64) {
 	_, _ = z.Multi(&zk.CreateRequest{Path: p, Data: []byte(data), Flags: int32(session)})
 }
 
-func (z *zoo) has(p string) bool {
+func (z *fakeZooKeeper) has(p string) bool {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	return z.nodes[p] != nil
 }
 
-func (z *zoo) text(p string) string {
+func (z *fakeZooKeeper) text(p string) string {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	if n := z.nodes[p]; n != nil {
@@ -262,10 +264,10 @@ func (z *zoo) text(p string) string {
 	return "(missing)"
 }
 
-func (z *zoo) remove(p string) { _, _ = z.Multi(&zk.DeleteRequest{Path: p, Version: -1}) }
+func (z *fakeZooKeeper) remove(p string) { _, _ = z.Multi(&zk.DeleteRequest{Path: p, Version: -1}) }
 
 // removeAll removes a node and everything below it.
-func (z *zoo) removeAll(p string) {
+func (z *fakeZooKeeper) removeAll(p string) {
 	z.mu.Lock()
 	names := slices.Sorted(maps.Keys(z.nodes))
 	z.mu.Unlock()
@@ -278,14 +280,14 @@ func (z *zoo) removeAll(p string) {
 
 // java is an instance of a job. It changes the tree as ElasticJob does.
 type java struct {
-	z       *zoo
+	z       *fakeZooKeeper
 	job     string // path of its node
 	ip, id  string
 	session int64
 }
 
 // join starts an instance. This enables its server, whatever the previous status was.
-func (z *zoo) join(job, ip, pid string) *java {
+func (z *fakeZooKeeper) join(job, ip, pid string) *java {
 	z.mu.Lock()
 	session := z.zxid + 1
 	z.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// judgement is the result of one check of a job.
-type judgement struct {
+// evaluation is the result of one check of a job.
+type evaluation struct {
 	Status sdk.PerColor[JobStatus]
 	Writes []write
 	Open   sdk.PerColor[[]string] // reasons why the process has not converged
@@ -35,9 +35,9 @@ type cutRun struct {
 	at   time.Time
 }
 
-// judge evaluates a job. It returns the status, the necessary writes and the new history. It does
+// evaluate evaluates a job. It returns the status, the necessary writes and the new history. It does
 // not change its arguments and reads no clock.
-func judge(cfg *Config, at time.Time, s *snapshot, wants sdk.PerColor[want], before history) (judgement, history) {
+func evaluate(cfg *Config, at time.Time, s *snapshot, wants sdk.PerColor[want], before history) (evaluation, history) {
 	r := review{cfg: cfg, at: at, s: s, wants: wants, before: before, next: history{last: s, starts: before.starts}}
 	writes, held := gates(cfg, s, wants)
 	var open sdk.PerColor[[]Reason]
@@ -45,20 +45,20 @@ func judge(cfg *Config, at time.Time, s *snapshot, wants sdk.PerColor[want], bef
 		open = open.With(c, r.open(c, writes, held))
 	}
 	r.remember(open)
-	j := judgement{Writes: writes}
+	j := evaluation{Writes: writes}
 	if missed := r.missedEnabling(writes); missed || r.needsResharding(writes) {
 		j.Writes = append(j.Writes, write{do: reshard})
 	}
-	strangers := r.uncoloured()
+	foreign := r.uncoloured()
 	for _, c := range sdk.Colors {
 		st := r.status(c, open.Of(c))
-		st.Warnings = append(r.warnings(), strangers...)
+		st.Warnings = append(r.warnings(), foreign...)
 		var texts []string
 		for _, o := range open.Of(c) {
 			texts = append(texts, o.Node+" "+o.Text)
 		}
 		if !cfg.AllowNeutral {
-			texts = append(texts, strangers...)
+			texts = append(texts, foreign...)
 		}
 		j.Status, j.Open = j.Status.With(c, st), j.Open.With(c, texts)
 	}

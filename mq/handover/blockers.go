@@ -9,9 +9,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// strangers returns a blocker for each member without the SDK, because it would handle messages of
+// membersWithoutSDK returns a blocker for each member without the SDK, because it would handle messages of
 // other groups. The functions in this file are pure.
-func strangers(it item, groups []Group) (holds []Hold) {
+func membersWithoutSDK(it item, groups []Group) (holds []Hold) {
 	for _, g := range groups {
 		for _, m := range g.Members {
 			if m.Stranger {
@@ -33,19 +33,19 @@ func unready(it item, groups []Group) (holds []Hold) {
 		case len(g.Missing) > 0:
 			hold("the group does not exist on %s", strings.Join(g.Missing, ", "))
 		case g.Color == sdk.Neutral:
-		case !begun(g.Queues):
+		case !hasOffsets(g.Queues):
 			hold("no offset is committed for %s", it.sub.Topic)
 		}
 		if len(g.Members) == g.Strangers() {
-			hold("no process runs it%s", why(it, g.Color))
+			hold("no process runs it%s", explainNoMembers(it, g.Color))
 		}
 	}
 	return holds
 }
 
-// begun reports whether the group has read the topic before. It then reads queues that were added
+// hasOffsets reports whether the group has read the topic before. It then reads queues that were added
 // later from the beginning.
-func begun(queues []Queue) bool {
+func hasOffsets(queues []Queue) bool {
 	for _, q := range queues {
 		if !q.Unread {
 			return true
@@ -54,8 +54,8 @@ func begun(queues []Queue) bool {
 	return len(queues) == 0
 }
 
-// why explains the missing members of a group by the processes that exist.
-func why(it item, color sdk.Color) string {
+// explainNoMembers explains the missing members of a group by the processes that exist.
+func explainNoMembers(it item, color sdk.Color) string {
 	if color == sdk.Neutral || len(it.processes) == 0 {
 		return ""
 	}
@@ -85,23 +85,23 @@ func lagging(p sdk.Report, revision int64) []Hold {
 	}}
 }
 
-// rest tracks the messages that the groups of a subscription still have to handle before they end.
+// backlog tracks the messages that the groups of a subscription still have to handle before they end.
 // No new message may belong to the groups when it starts.
-type rest struct {
+type backlog struct {
 	ends  map[string]int64 // ends of the topic's queues at the first check, by group and queue
 	moved int64            // sum of the ends of the retry queues at the last check
 	quiet int              // number of consecutive checks that found no message
 }
 
-// quietLooks is the number of consecutive checks that must find no message. A message that fails
+// quietChecks is the number of consecutive checks that must find no message. A message that fails
 // moves from a queue to the delayed messages, and from there to the retries. One check can miss it
 // while it moves. It is not possible that three consecutive checks miss it in all three places
 // without a change in the number of retries.
-const quietLooks = 3
+const quietChecks = 3
 
-// look evaluates one check. groups is the current state on the brokers and delayed is the number of
+// check evaluates one check. groups is the current state on the brokers and delayed is the number of
 // delayed messages by group. It returns the messages that remain.
-func (r *rest) look(it item, groups []Group, delayed map[string]int64) (holds []Hold) {
+func (r *backlog) check(it item, groups []Group, delayed map[string]int64) (holds []Hold) {
 	first := r.ends == nil
 	if first {
 		r.ends = map[string]int64{}
@@ -139,7 +139,7 @@ func (r *rest) look(it item, groups []Group, delayed map[string]int64) (holds []
 	return holds
 }
 
-func (r *rest) empty() bool { return r.quiet >= quietLooks }
+func (r *backlog) empty() bool { return r.quiet >= quietChecks }
 
 // count adds up the delayed messages by the group that will receive them. Retries return to the
 // group that they come from. Other messages go to their owner; if the stamp cannot be read, they
