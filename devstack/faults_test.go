@@ -19,6 +19,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
@@ -49,7 +50,7 @@ func namingClient(t testing.TB, srv *devstack.Server, labels map[string]string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(c.CloseClient)
+	t.Cleanup(func() { naming.OneByOne(c.CloseClient) })
 	// The client library repeats its registrations once after the first connect, in the background.
 	// There is no signal when this is done, and it may restore an older value. A short time without
 	// registrations keeps this effect out of the tests.
@@ -64,7 +65,7 @@ func configClient(t testing.TB, srv *devstack.Server) config_client.IConfigClien
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(c.CloseClient)
+	t.Cleanup(func() { naming.CloseConfig(c) })
 	return c
 }
 

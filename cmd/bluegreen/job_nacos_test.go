@@ -9,6 +9,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -24,7 +25,7 @@ func jobProcess(t *testing.T, addr string, id sdk.Identity, jobs map[string]int)
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { // after the process
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		defer cancel()
 		if err := shared.Close(ctx); err != nil {
 			t.Errorf("close: %v", err)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"flag"
 	"os"
@@ -42,23 +41,11 @@ func apart(t *testing.T, test func(t *testing.T)) {
 		t.Skip("takes seconds of real time")
 	}
 	t.Parallel()
-	const tries = 5
-	for i := 1; ; i++ {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=10m")
-		cmd.Env = append(os.Environ(), apartEnv+"="+t.Name())
-		out, err := cmd.CombinedOutput()
-		t.Logf("%s", out)
-		if err == nil {
-			return
-		}
-		if i == tries || !crashedInNacos(out) {
-			t.Fatal(err)
-		}
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=10m")
+	cmd.Env = append(os.Environ(), apartEnv+"="+t.Name())
+	out, err := cmd.CombinedOutput()
+	t.Logf("%s", out)
+	if err != nil {
+		t.Fatal(err)
 	}
-}
-
-// crashedInNacos reports whether a known data race in nacos-sdk-go has crashed the process: a
-// client that is closed writes its map of connections while other clients read it.
-func crashedInNacos(output []byte) bool {
-	return bytes.Contains(output, []byte("fatal error: concurrent map")) && bytes.Contains(output, []byte("nacos-sdk-go/v2/common/remote/rpc."))
 }

@@ -51,7 +51,7 @@ func processWith(t *testing.T, addr string, source sdk.Source, id sdk.Identity) 
 	}
 	c.OnShutdown(sdk.StopClients, "nacos", n.Close)
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		defer cancel()
 		if err := c.Shutdown(ctx); err != nil {
 			t.Errorf("shutdown %s: %v", id.Service, err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -98,7 +99,7 @@ func (f *testCluster) script(dir, limit, name string, args ...string) (code int,
 		f.t.Fatal(err)
 	}
 	cmd := exec.CommandContext(f.t.Context(), "../../examples/pipeline/"+name, args...)
-	cmd.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "BLUE_GREEN_NACOS_ADDR="+f.srv.Addr(), "DRAIN_LIMIT="+limit, "FOLLOW_LIMIT=30s", "BATCH_LIMIT=30s")
+	cmd.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "BLUE_GREEN_NACOS_ADDR="+f.srv.Addr(), "DRAIN_LIMIT="+limit, "FOLLOW_LIMIT="+eventually.Limit.String(), "BATCH_LIMIT="+eventually.Limit.String())
 	out, err := cmd.CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		code = exit.ExitCode()

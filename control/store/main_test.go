@@ -4,8 +4,7 @@ import (
 	"flag"
 	"testing"
 
-	"go.uber.org/goleak"
-
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
@@ -13,5 +12,5 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("rapid.checks", soak.Pick("100", "5000")); err != nil { // for tests with rapid; a flag on the command line has priority
 		panic(err)
 	}
-	goleak.VerifyTestMain(m)
+	leakcheck.Main(m)
 }

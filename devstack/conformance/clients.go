@@ -19,6 +19,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
@@ -76,7 +77,7 @@ func (s *suite) namingClient(t testing.TB, namespace string) connected {
 	if err != nil {
 		t.Fatalf("new naming client: %v", err)
 	}
-	t.Cleanup(func() { closeSoon(c.CloseClient) })
+	t.Cleanup(func() { closeSoon(connected{c}.CloseClient) })
 	return connected{c}
 }
 
@@ -86,7 +87,7 @@ func (s *suite) configClient(t testing.TB, namespace string) config_client.IConf
 	if err != nil {
 		t.Fatalf("new config client: %v", err)
 	}
-	t.Cleanup(func() { closeSoon(c.CloseClient) })
+	t.Cleanup(func() { closeSoon(func() { naming.CloseConfig(c) }) })
 	return c
 }
 

@@ -51,3 +51,5 @@ func (c connected) Subscribe(p *vo.SubscribeParam) error {
 	_, err := whenConnected(func() (struct{}, error) { return struct{}{}, c.INamingClient.Subscribe(p) })
 	return err
 }
+
+func (c connected) CloseClient() { naming.OneByOne(c.INamingClient.CloseClient) }

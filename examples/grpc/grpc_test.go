@@ -21,6 +21,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -66,7 +67,7 @@ func (e *testEnv) naming() naming_client.INamingClient {
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	e.t.Cleanup(n.CloseClient)
+	e.t.Cleanup(func() { naming.OneByOne(n.CloseClient) })
 	return n
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
 // backend is the Nacos and the RocketMQ of the demo: those of the devstack, in this process, or
@@ -101,7 +102,7 @@ func (b *backend) clean(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer client.CloseClient()
+	defer naming.CloseConfig(client)
 	var errs []error
 	for _, group := range []string{b.rulesGroup, b.jobsGroup(), b.registryGroup} {
 		for range 20 { // pages

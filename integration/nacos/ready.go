@@ -14,6 +14,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
 // probeGroup and probeName identify the records that the readiness probe writes and deletes.
@@ -53,12 +55,12 @@ func (s *Server) awaitNamingPush(ctx context.Context, param vo.NacosClientParam)
 	if err != nil {
 		return err
 	}
-	defer watcher.CloseClient()
+	defer naming.OneByOne(watcher.CloseClient)
 	writer, err := clients.NewNamingClient(param)
 	if err != nil {
 		return err
 	}
-	defer writer.CloseClient()
+	defer naming.OneByOne(writer.CloseClient)
 	pushed := make(chan struct{}, 1)
 	subscription := &vo.SubscribeParam{ServiceName: probeName, GroupName: probeGroup, SubscribeCallback: func(list []model.Instance, _ error) {
 		if len(list) > 0 {
@@ -97,7 +99,7 @@ func (s *Server) awaitConfigPush(ctx context.Context, param vo.NacosClientParam)
 	if err != nil {
 		return err
 	}
-	defer client.CloseClient()
+	defer naming.CloseConfig(client)
 	pushed := make(chan struct{}, 1)
 	key := vo.ConfigParam{DataId: probeName, Group: probeGroup}
 	listen := key

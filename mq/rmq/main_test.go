@@ -17,18 +17,13 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/rlog"
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
-	"go.uber.org/goleak"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
-
-// client is the prefix of the functions of rocketmq-client-go. Some of its goroutines never end or
-// end late: the cache of answers never, pulls of closed consumers after half a minute, others
-// after an hour or a month.
-const client = "github.com/apache/rocketmq-client-go/v2/"
 
 // TestMain runs more tests in parallel than there are processors, because most tests wait.
 func TestMain(m *testing.M) {
@@ -38,12 +33,7 @@ func TestMain(m *testing.M) {
 	}
 	rlog.SetLogLevel("fatal")             // by default it logs to standard output
 	primitive.PanicHandler = func(any) {} // it panics if an answer is outstanding at Shutdown
-	goleak.VerifyTestMain(m,
-		goleak.IgnoreAnyFunction(client+"primitive.WithRecover"),
-		goleak.IgnoreAnyFunction(client+"consumer.(*pushConsumer).pullMessage"),
-		goleak.IgnoreAnyFunction(client+"internal/remote.(*ResponseFuture).waitResponse"),
-		goleak.IgnoreTopFunction("github.com/patrickmn/go-cache.(*janitor).Run"),
-	)
+	leakcheck.Main(m)
 }
 
 // channel returns an active channel at revision 17 with the given share of blue in percent.

@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
 func TestMain(m *testing.M) {
 	// Started by a dependency of the client.
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("go.opencensus.io/stats/view.(*worker).start"))
+	leakcheck.Main(m)
 }
 
 const waitLimit = time.Minute

@@ -12,8 +12,8 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/extension"
 	"dubbo.apache.org/dubbo-go/v3/logger"
 	gostlogger "github.com/dubbogo/gost/log/logger"
-	"go.uber.org/goleak"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/rpc/dubbolog"
 )
 
@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 		gostlogger.Fatalf("the %s", "end")
 		os.Exit(0)
 	}
-	goleak.VerifyTestMain(m, goleak.IgnoreCurrent())
+	leakcheck.Main(m)
 }
 
 func TestRegister(t *testing.T) {

@@ -3,7 +3,7 @@ package roster
 import (
 	"testing"
 
-	"go.uber.org/goleak"
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leakcheck.Main(m) }

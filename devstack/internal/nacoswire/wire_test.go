@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
 func TestRequestsBeforeSetupAreRefused(t *testing.T) {
@@ -255,7 +256,7 @@ func TestCloseEndsEverything(t *testing.T) {
 		_ = c.Close()
 		t.Error("the port is still open after Close")
 	}
-	goleak.VerifyNone(t, before, goleak.IgnoreAnyFunction("google.golang.org/grpc.(*ClientConn).Connect"),
+	leakcheck.None(t, before, goleak.IgnoreAnyFunction("google.golang.org/grpc.(*ClientConn).Connect"),
 		goleak.IgnoreAnyFunction("google.golang.org/grpc/internal/grpcsync.(*CallbackSerializer).run"))
 }
 

@@ -6,16 +6,16 @@ import (
 	"strings"
 	"testing"
 
-	"go.uber.org/goleak"
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/simplifiedchinese"
 	"golang.org/x/text/encoding/unicode"
 	"pgregory.net/rapid"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/internal/seed"
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leakcheck.Main(m) }
 
 func TestRead(t *testing.T) {
 	for _, tt := range []struct{ name, text, column, want string }{

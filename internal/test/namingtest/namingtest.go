@@ -9,6 +9,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 )
@@ -24,7 +25,7 @@ func Open(t testing.TB, host string, port uint64) naming_client.INamingClient {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(client.CloseClient)
+	t.Cleanup(func() { naming.OneByOne(client.CloseClient) })
 	return client
 }
 

@@ -20,8 +20,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
-	"go.uber.org/goleak"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -30,7 +30,7 @@ import (
 var update = flag.Bool("update", false, "write the tables into docs/performance.md")
 
 func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m, goleak.IgnoreCurrent()) // ignore the goroutines that nacos-sdk-go starts when it is linked
+	leakcheck.Main(m)
 }
 
 // journal records the writes to the registry.
