@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 	"github.com/bluegreen-go/bluegreen/integration/internal/ports"
 )
 
@@ -45,7 +46,7 @@ func (s *Server) writeBroker() error {
 		// registration.
 		"registerNameServerPeriod": "10000",
 		// Each flush of the timer compares 40 MB and needs a second of CPU time.
-		"timerFlushIntervalMs":   "10000",
+		"timerFlushIntervalMs":   "120000",
 		"storePathRootDir":       store,
 		"storePathCommitLog":     filepath.Join(store, "commitlog"),
 		"mapedFileSizeCommitLog": strconv.Itoa(16 << 20),
@@ -53,8 +54,10 @@ func (s *Server) writeBroker() error {
 			20 * 15_000), // must be a multiple of 20 bytes, the size of an entry
 		"maxIndexNum":    "100000",
 		"maxHashSlotNum": "20000",
-		// Tests must not fail because the disk of the machine is nearly full.
-		"diskMaxUsedSpaceRatio": "99",
+		// Tests must not fail because the machine is busy or its disk is nearly full.
+		"brokerFastFailureEnable":     "false",
+		"osPageCacheBusyTimeOutMills": "60000",
+		"diskMaxUsedSpaceRatio":       "99",
 	}
 	if levels != "" {
 		properties["messageDelayLevel"] = levels
@@ -130,14 +133,13 @@ func (p *Part) configFile() string { return filepath.Join(p.home(), p.folder+".c
 // javaArgs returns the arguments that start the part. The part writes all its files below its own
 // directory.
 func (p *Part) javaArgs() []string {
-	args := []string{
-		"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:MaxMetaspaceSize=128m",
-		"-Djava.net.preferIPv4Stack=true",
-		"-Djava.io.tmpdir=" + filepath.Join(p.home(), "tmp"),
-		"-Duser.home=" + p.home(),
-		"-Drocketmq.client.logRoot=" + filepath.Join(p.home(), "logs"),
-		"-Dtls.test.mode.enable=false", "-Dtls.server.certPath=" + p.server.certFile(), "-Dtls.server.keyPath=" + p.server.keyFile(),
-	}
+	args := javabundle.Flags(
+		"-XX:MaxMetaspaceSize=128m",
+		"-Djava.io.tmpdir="+filepath.Join(p.home(), "tmp"),
+		"-Duser.home="+p.home(),
+		"-Drocketmq.client.logRoot="+filepath.Join(p.home(), "logs"),
+		"-Dtls.test.mode.enable=false", "-Dtls.server.certPath="+p.server.certFile(), "-Dtls.server.keyPath="+p.server.keyFile(),
+	)
 	for _, pkg := range []string{"java.lang", "java.nio", "sun.nio.ch", "jdk.internal.ref"} {
 		args = append(args, "--add-opens", "java.base/"+pkg+"=ALL-UNNAMED", "--add-exports", "java.base/"+pkg+"=ALL-UNNAMED")
 	}

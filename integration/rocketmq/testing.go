@@ -46,8 +46,7 @@ func Common() Options {
 			slices.Repeat([]time.Duration{CommonDelay}, CommonHourLevel-CommonDelayLevel), []time.Duration{time.Hour, time.Hour}),
 		Properties: map[string]string{
 			"enablePropertyFilter":     "true",
-			"transactionCheckInterval": "1000",  // milliseconds
-			"waitTimeMillsInSendQueue": "60000", // otherwise the broker refuses messages after a short overload
+			"transactionCheckInterval": "1000", // milliseconds
 		},
 	}
 }
