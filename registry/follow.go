@@ -37,7 +37,7 @@ func (n *Naming) follow(ctx context.Context) {
 	verify := time.NewTimer(time.Hour)
 	verify.Stop()
 	defer verify.Stop()
-	pending, bound := false, time.Duration(0) // bound: upper limit of the random delay of the pending write
+	pending, bound := false, time.Duration(0) // bound: upper limit of the delay of the pending write
 	var retry backoff
 	for {
 		select {
@@ -47,10 +47,10 @@ func (n *Naming) follow(ctx context.Context) {
 			n.checkAssumed(reader)
 			n.joinWeights(reader)
 			n.letGo()
-			limit := n.delayLimit()
-			if (!pending || retry.isObsolete(n.cause()) || retry.pause == 0 && limit < bound) && len(n.outdated()) > 0 {
-				pending, bound, retry = true, limit, backoff{}
-				due.Reset(n.cfg.jitter(limit))
+			fixed, limit := n.writeDelay()
+			if (!pending || retry.isObsolete(n.cause()) || retry.pause == 0 && fixed+limit < bound) && len(n.outdated()) > 0 {
+				pending, bound, retry = true, fixed+limit, backoff{}
+				due.Reset(fixed + n.cfg.jitter(limit))
 			}
 			continue
 		case <-tick.C:

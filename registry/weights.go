@@ -2,6 +2,7 @@ package registry
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
@@ -15,7 +16,8 @@ import (
 // same reason:
 //
 //   - All processes of a service set their first weights at nearly the same time, so that the
-//     registry sends them to callers in one push.
+//     registry sends them to callers in one push. The services of a channel take turns, to spread
+//     the writes.
 //   - A process keeps its weights when the channel is no longer active.
 //   - A process that starts next to others with weights sets its own at once. The others have
 //     their weights from an earlier release, or from an SDK version that did not yet keep the
@@ -25,19 +27,34 @@ import (
 // for 500 ms before it sends them to callers.
 const firstWeights = 200 * time.Millisecond
 
-// delayLimit returns the upper limit of the random delay before the next writes.
-func (n *Naming) delayLimit() time.Duration {
-	limit := n.client.Rules().Jitter(n.id.Service)
+// writeDelay returns the fixed part of the delay before the next writes, and the upper limit of its
+// random part.
+func (n *Naming) writeDelay() (fixed, limit time.Duration) {
+	rules := n.client.Rules()
+	limit = rules.Jitter(n.id.Service)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.wanted().weighs() {
 		for _, r := range n.records {
 			if r.confirmed && !r.sent.weighs() {
-				return min(limit, firstWeights)
+				random := min(limit, firstWeights)
+				if !r.sent.Enabled { // the process is starting
+					return 0, random
+				}
+				return n.turn(rules, limit-random), random
 			}
 		}
 	}
-	return limit
+	return 0, limit
+}
+
+// turn returns the time within a period at which this service sets its first weights.
+func (n *Naming) turn(rules *sdk.Rules, period time.Duration) time.Duration {
+	ch := rules.ActiveChannel(n.id.Service)
+	if ch == nil || n.weighted.Load() {
+		return 0
+	}
+	return period * time.Duration(slices.Index(ch.Services, n.id.Service)) / time.Duration(len(ch.Services))
 }
 
 // joinWeights makes this process set its weights if another process of its service has weights and

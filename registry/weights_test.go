@@ -94,3 +94,17 @@ func TestWeightsOfMethodsGiveWay(t *testing.T) {
 		}
 	}
 }
+
+func TestServicesTakeTurnsForTheirFirstWeights(t *testing.T) {
+	inBubble(t, idle(), func(b *bench) {
+		b.register()
+		b.after(time.Hour)
+		ch := split(1, 1, sdk.Full, sdk.Full)
+		ch.Services = []string{"cart", "order"}
+		b.publish(ch)
+		b.after(firstWeights)
+		b.want(true, 1, "0")
+		b.after(b.client.Rules().Jitter("order") / 2)
+		b.want(true, 100, "100")
+	})
+}

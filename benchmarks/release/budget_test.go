@@ -102,13 +102,10 @@ func simulate(t *testing.T, memory *store.Memory, n int) *fakeRegistry {
 }
 
 // With default settings, control chooses a delay that keeps the writes of instance records within
-// the budget. The first activation is exempt: all processes set their first weights together.
+// the budget.
 func TestWriteBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		processes := 300
-		if soak.On() {
-			processes = 2000
-		}
+		processes := soak.Pick(300, 2000)
 		ctx, memory := t.Context(), store.NewMemory()
 		r, s := simulate(t, memory, processes), store.New(memory)
 		if _, err := s.Create(ctx, channel, slices.Sorted(maps.Keys(r.instances))); err != nil {
@@ -116,7 +113,8 @@ func TestWriteBudget(t *testing.T) {
 		}
 		time.Sleep(20 * time.Second) // all processes report
 		r.take()
-		step := func(name string, budget int) func(any, error) {
+		const budget = jitter.WritesPerSecond
+		step := func(name string) func(any, error) {
 			return func(_ any, err error) {
 				t.Helper()
 				if err != nil {
@@ -130,14 +128,14 @@ func TestWriteBudget(t *testing.T) {
 				}
 			}
 		}
-		step("first activation", processes)(s.Activate(ctx, channel, sdk.Release{ID: "r1", Stable: sdk.Green}))
-		step("share 3:1", jitter.WritesPerSecond)(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 3, Green: 1}))
-		step("share 1:3", jitter.WritesPerSecond)(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 1, Green: 3}))
+		step("first activation")(s.Activate(ctx, channel, sdk.Release{ID: "r1", Stable: sdk.Green}))
+		step("share 3:1")(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 3, Green: 1}))
+		step("share 1:3")(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 1, Green: 3}))
 		if soak.On() {
-			step("close", jitter.WritesPerSecond)(s.Close(ctx, channel, sdk.Blue))
-			step("open", jitter.WritesPerSecond)(s.Open(ctx, channel, sdk.Blue))
-			step("share 1:9", jitter.WritesPerSecond)(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 1, Green: 9}))
-			step("finish", jitter.WritesPerSecond)(s.Finish(ctx, channel))
+			step("close")(s.Close(ctx, channel, sdk.Blue))
+			step("open")(s.Open(ctx, channel, sdk.Blue))
+			step("share 1:9")(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 1, Green: 9}))
+			step("finish")(s.Finish(ctx, channel))
 		}
 	})
 }
