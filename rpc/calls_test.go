@@ -6,10 +6,12 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Calls keep their colour and the share also in the other registration modes.
@@ -28,6 +30,11 @@ func TestModesKeepTheirColour(t *testing.T) {
 			got := gateway.Call("x.order", "x.payment;x.pricing(x.payment);x.payment", soak.Pick(60, 400), 4)
 			wantSticky(t, got)
 			wantShare(t, colors(got), 0.25)
+			report := gateway.State()
+			sections, err := sdk.ReadSections[struct{ ClientTimeout time.Duration }](&report, "rpc")
+			if err != nil || len(sections) != 1 || sections[0].ClientTimeout != 20*time.Second {
+				t.Errorf("reported %v, %v, want the timeout of 20s", sections, err)
+			}
 		})
 	}
 }

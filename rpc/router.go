@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"dubbo.apache.org/dubbo-go/v3/cluster/router"
 	"dubbo.apache.org/dubbo-go/v3/common"
@@ -25,6 +26,7 @@ type routers struct {
 	list       []*colorRouter               // those of registry directories
 	byURL      map[*common.URL]*colorRouter // the same routers, by the registry's URL for one reference
 	made       map[*common.URL]*colorRouter // those of directories with a fixed list, until adopt connects them
+	timeout    time.Duration                // the longest one of all references
 
 	chains         map[*common.URL]map[string]router.PriorityRouter // all routers by name, for registry directories; nil: the cluster exists already
 	tags           tagRules
@@ -58,6 +60,8 @@ func (f *routers) NewPriorityRouter(url *common.URL) (router.PriorityRouter, err
 	case f.byURL[url] == nil:
 		f.byURL[url] = r
 		f.list = append(f.list, r)
+		f.timeout = max(f.timeout, longestTimeout(url.SubURL))
+		f.tracer.Client().Recheck()
 	default:
 		r.fixed = true
 	}

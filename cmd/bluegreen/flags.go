@@ -20,7 +20,7 @@ type waitFlags struct {
 	force, mixed, neutral                                      bool
 	replicas, dead                                             []string
 	replicasHook                                               string
-	quietFixed                                                 bool // --quiet is set
+	quietFixed, clientTimeoutFixed                             bool // the flag is set
 }
 
 // add adds the flags to a command.
@@ -32,7 +32,7 @@ func (w *waitFlags) add(cmd *cobra.Command) *cobra.Command {
 	f.StringSliceVar(&w.replicas, "replicas", nil, "required processes of each colour: order=2,payment/blue=3 (default 1; for a deployment as many as were certified)")
 	f.StringVar(&w.replicasHook, "replicas-hook", "", `shell command that prints such entries, one a line, and "dead BOOT" or "alive SERVICE HOST"; --replicas wins`)
 	f.StringSliceVar(&w.dead, "dead", nil, "boot ids of processes that are known to be dead")
-	f.DurationVar(&w.clientTimeout, "client-timeout", 3*time.Second, "longest timeout of callers")
+	f.DurationVar(&w.clientTimeout, "client-timeout", 3*time.Second, "longest timeout of callers; without the flag, longer ones that they report count too, up to 20s")
 	f.DurationVar(&w.settle, "settle", 0, "pause between the two checks that nothing is in flight (default: client timeout + 1s)")
 	f.DurationVar(&w.quiet, "quiet", store.DefaultQuiet, "time without any new work before a colour is certified; without the flag only where callers may not report")
 	f.DurationVar(&w.linger, "linger", 0, "how long a colour without a share continues to consume messages")
@@ -51,11 +51,14 @@ func (w *waitFlags) options(ctx context.Context, limit time.Duration, diag io.Wr
 	}
 	opts := []store.Option{
 		store.WithTimeout(w.timeout), store.WithForce(w.force), store.WithMixedVersions(w.mixed), store.WithNeutral(w.neutral), store.WithReplicas(replicas),
-		store.WithDead(dead...), store.WithAlive(alive), store.WithClientTimeout(w.clientTimeout), store.WithLinger(w.linger),
+		store.WithDead(dead...), store.WithAlive(alive), store.WithLinger(w.linger),
 		store.WithAbortLimit(w.abort), store.WithPoll(w.poll),
 	}
 	if w.quietFixed {
 		opts = append(opts, store.WithQuiet(w.quiet))
+	}
+	if w.clientTimeoutFixed {
+		opts = append(opts, store.WithClientTimeout(w.clientTimeout))
 	}
 	if w.settle > 0 {
 		opts = append(opts, store.WithSettle(w.settle))

@@ -96,6 +96,7 @@ func csvOf(items []string) (string, error) {
 func (a *app) remember(cmd *cobra.Command, args []string) {
 	a.channel, a.named = "", map[string][]string{}
 	a.waits.quietFixed = cmd.Flags().Changed("quiet")
+	a.waits.clientTimeoutFixed = cmd.Flags().Changed("client-timeout")
 	if i := slices.Index(usageWords(cmd.Use), "CHANNEL"); 0 <= i && i < len(args) {
 		a.channel = args[i]
 	} else if f := cmd.Flags().Lookup("channel"); f != nil {

@@ -64,7 +64,7 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 	if err := r.awaitConverged(ctx); err != nil {
 		return r.doc, err
 	}
-	return r.doc, r.waitFor(ctx, "requests from before the release end", s.cfg.settleTime)
+	return r.doc, r.waitFor(ctx, "requests from before the release end", r.settleTime())
 }
 
 // Open brings in a colour that is out. It returns when all processes have converged with the

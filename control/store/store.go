@@ -34,11 +34,12 @@ type shared struct {
 }
 
 type config struct {
-	author     string
-	note       string
-	poll       time.Duration
-	settleTime time.Duration
-	quiet      time.Duration
+	author      string
+	note        string
+	poll        time.Duration
+	settleTime  time.Duration
+	settleFixed bool // an option has set settleTime
+	quiet       time.Duration
 	// quietFixed is true if the operator has set quiet. The quiet time then always applies.
 	quietFixed         bool
 	consumeGrace       time.Duration
@@ -84,15 +85,15 @@ const (
 	DefaultTimeout       = 2 * time.Minute  // see [WithTimeout]
 )
 
-// WithClientTimeout sets the longest time that a caller waits for a response. The default is 3 s.
-// The store waits for this time plus 1 s between the two zero rounds of a close, and after an
-// activation.
-func WithClientTimeout(d time.Duration) Option {
-	return optionFunc(func(c *config) { c.settleTime = d + time.Second })
-}
+// WithClientTimeout sets the longest time that a caller waits for a response. The default is the
+// longest timeout that processes report, between 3 s and 20 s. The store waits for this time plus 1 s
+// between the two zero rounds of a close, and after an activation.
+func WithClientTimeout(d time.Duration) Option { return WithSettle(d + time.Second) }
 
 // WithSettle sets the whole wait that [WithClientTimeout] derives from the client timeout.
-func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.settleTime = d }) }
+func WithSettle(d time.Duration) Option {
+	return optionFunc(func(c *config) { c.settleTime, c.settleFixed = d, true })
+}
 
 // WithQuiet sets how long no work may start on a colour that is out before the colour is
 // certified. Add the poll interval of callers without the SDK. Without this option, the time is
@@ -176,7 +177,7 @@ func WithDecidedOn(revision int64) Option {
 // New returns a store over a backend.
 func New(backend Backend, opts ...Option) *Store {
 	s := &Store{backend: backend, shared: &shared{rosters: map[string]*roster.Roster{}}, cfg: config{
-		author: DefaultAuthor(), poll: 500 * time.Millisecond, settleTime: DefaultClientTimeout + time.Second, quiet: DefaultQuiet,
+		author: DefaultAuthor(), poll: 500 * time.Millisecond, quiet: DefaultQuiet,
 		abort: DefaultAbortLimit, timeout: DefaultTimeout, retryFor: 30 * time.Second,
 	}}
 	return s.With(opts...)

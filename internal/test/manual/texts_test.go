@@ -98,7 +98,7 @@ var sections = []section{
 	}},
 	{"Waits", "", reflect.TypeFor[plan.Waits](), map[string]about{
 		"timeout":       {"limit of each wait for processes", store.DefaultTimeout, "5m", nil},
-		"clientTimeout": {"longest time that a caller waits for an answer", store.DefaultClientTimeout, "3s", nil},
+		"clientTimeout": {"longest time that a caller waits for an answer; if unset, longer timeouts that callers report count too, up to 20s", store.DefaultClientTimeout, "3s", nil},
 		"quiet":         {"how long nothing may start before a colour is certified", "10s if callers may not report", "10s", nil},
 		"linger":        {"how long a colour without a share keeps consuming messages", "0s", "5s", nil},
 		"abortLimit":    {"how long an abort waits until nothing is in flight", store.DefaultAbortLimit, "30s", nil},

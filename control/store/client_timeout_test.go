@@ -1,0 +1,44 @@
+package store
+
+import (
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// timeoutPart reports a client timeout like package rpc.
+type timeoutPart struct{ ClientTimeout time.Duration }
+
+func (timeoutPart) Behind(*sdk.Channel) []string { return nil }
+func (p timeoutPart) Section() any               { return p }
+
+func TestWaitsFollowReportedTimeouts(t *testing.T) {
+	for name, tt := range map[string]struct {
+		reported time.Duration
+		opts     []Option
+		want     string
+	}{
+		"short":     {time.Second, nil, ": 4s"},
+		"long":      {10 * time.Second, nil, ": 11s"},
+		"very long": {time.Hour, nil, ": 21s"},
+		"fixed":     {10 * time.Second, []Option{WithClientTimeout(time.Second)}, ": 2s"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				gateway := w.shop()
+				w.clients[gateway].AddPart("rpc", timeoutPart{tt.reported})
+				s := w.another(tt.opts...)
+				if _, err := s.Activate(w.ctx, "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
+					t.Fatal(err)
+				}
+				if _, err := s.Close(w.ctx, "checkout", sdk.Blue); err != nil {
+					t.Fatal(err)
+				}
+				if !w.hasEvent("before the release", tt.want) || !w.hasEvent("between the zero rounds", tt.want) {
+					t.Errorf("want two waits of%s, got\n%s", tt.want, w.log())
+				}
+			})
+		})
+	}
+}
