@@ -112,6 +112,6 @@ func (c *caller) close(err *error) {
 		c.http.CloseIdleConnections()
 	}
 	if c.naming != nil {
-		c.naming.CloseClient()
+		registry.CloseClient(c.naming)
 	}
 }

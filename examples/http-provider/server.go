@@ -68,6 +68,6 @@ func (s *server) served() int64 { return s.count.Load() }
 func (s *server) close(err *error) {
 	*err = errors.Join(*err, s.app.Stop())
 	if s.naming != nil {
-		s.naming.CloseClient()
+		registry.CloseClient(s.naming)
 	}
 }

@@ -124,7 +124,7 @@ func (s *service) stop() error {
 		s.http.CloseIdleConnections()
 	}
 	if s.naming != nil {
-		s.naming.CloseClient()
+		registry.CloseClient(s.naming)
 	}
 	return err
 }
