@@ -27,9 +27,7 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	if err := cron.Add(app, "reprice", "*/30 * * * * *", reprice); err != nil {
-		return err
-	}
+	cron.MustAdd(app, "reprice", "*/30 * * * * *", reprice)
 	return app.Serve(nil) // until SIGTERM; a running job finishes first
 }
 

@@ -59,6 +59,13 @@ func Add(app App, name, schedule string, run func(ctx context.Context, fire time
 	return nil
 }
 
+// MustAdd is like [Add], but panics if an argument is invalid. It is for constant arguments.
+func MustAdd(app App, name, schedule string, run func(ctx context.Context, fire time.Time) error, opts ...job.Option) {
+	if err := Add(app, name, schedule, run, opts...); err != nil {
+		panic(err) //nolint:forbidigo // as its name says
+	}
+}
+
 type key struct{}
 
 // coordinator is the coordinator that all jobs of the process share, so that they use the same
