@@ -11,6 +11,7 @@ import (
 	_ "dubbo.apache.org/dubbo-go/v3/imports"
 	"dubbo.apache.org/dubbo-go/v3/protocol"
 	"dubbo.apache.org/dubbo-go/v3/registry"
+	"dubbo.apache.org/dubbo-go/v3/server"
 
 	"github.com/bluegreen-go/bluegreen"
 	_ "github.com/bluegreen-go/bluegreen/rpc" // attaches dubbo-go
@@ -43,7 +44,7 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	if err := srv.RegisterService(Greeter{}); err != nil {
+	if err := srv.RegisterService(Greeter{}, server.WithSerialization("hessian2")); err != nil {
 		return err
 	}
 	return app.Serve(srv.Serve) // until SIGTERM, then everything stops in order
