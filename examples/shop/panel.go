@@ -40,7 +40,7 @@ func openPanel(ctx context.Context, address string, s *store.Store, brokers hand
 	}
 	records := &webregistry.Records{Nacos: nacos.Config{Address: d.backend.addr}, Group: d.backend.registryGroup}
 	w, err := web.New(s, web.WithTraffic(d.traffic), web.WithExplain(webregistry.Explainer(s, records.Instances).Explain), web.WithJobs(webjob.List(s.Rules, jobs)),
-		web.WithMessages(webmq.List(s, brokers)), web.WithLogger(slog.New(slog.DiscardHandler)))
+		web.WithServices(records.Services), web.WithRisks(webmq.Risks), web.WithMessages(webmq.List(s, brokers)), web.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		return nil, errors.Join(err, l.Close(), jobs.Close(ctx))
 	}
