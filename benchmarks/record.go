@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -49,12 +50,16 @@ func record(name string, table []string) error {
 		}
 		begin, end := "<!-- "+name+" -->\n", "<!-- end -->"
 		before, rest, found := strings.Cut(string(text), begin)
-		_, after, closed := strings.Cut(rest, end)
+		old, after, closed := strings.Cut(rest, end)
 		if !found || !closed {
 			continue
 		}
 		places++
-		now := []byte(before + begin + strings.Join(table, "\n") + "\n" + end + after)
+		rows := slices.Clone(table)
+		if strings.Contains(page, ".zh-CN.") {
+			rows[0], _, _ = strings.Cut(old, "\n") // keeps the Chinese header
+		}
+		now := []byte(before + begin + strings.Join(rows, "\n") + "\n" + end + after)
 		if err := os.WriteFile(path, now, 0o600); err != nil { //nolint:gosec // a page of this repository
 			return err
 		}

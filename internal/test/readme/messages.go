@@ -39,14 +39,14 @@ func Messages(client *sdk.Client, producer rocketmq.Producer, handle rmq.Handler
 }
 
 // HandOver gives the subscriptions of a channel their coloured groups.
-func HandOver(ctx context.Context, estate *store.Store) error {
+func HandOver(ctx context.Context, operator *store.Store) error {
 	// snippet: messages handover
 	admin, err := rmq.NewAdmin([]string{"127.0.0.1:9876"}, primitive.Credentials{})
 	if err != nil {
 		return err
 	}
 	defer admin.Close()
-	h := handover.New(estate, admin) // estate: a control/store.Store
+	h := handover.New(operator, admin) // operator: a control/store.Store
 	checkout := handover.Target{Channel: "checkout"}
 	if _, err := h.Prepare(ctx, checkout); err != nil {
 		return err
