@@ -55,15 +55,15 @@ func modules(ctx context.Context) error {
 	return nil
 }
 
-// flags are the flags for go test. The servers and processes of two packages use two processors
-// completely. With more packages, clients would lose their connections to an overloaded server.
-var flags = []string{"test", "-vet=off", "-count=1", "-timeout", "40m", "-p", "2", "-parallel", "8"}
+// flags are the flags for go test. Three packages keep two processors busy. With more packages,
+// clients would lose their connections to an overloaded server.
+var flags = []string{"test", "-vet=off", "-count=1", "-timeout", "40m", "-p", "3", "-parallel", "8"}
 
 // suites contains further arguments of go test.
 type suites []string
 
 // everything selects all packages. The slowest ones start first.
-var everything = suites{"./shop", "./faults", "./jobs", "./dubbogo", "./mqledger", "./..."}
+var everything = suites{"./faults", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./elasticjob", "./plaincallers", "./release", "./..."}
 
 // Run returns the exit code of go test.
 func (s suites) Run() int {
