@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -37,6 +38,8 @@ type testPanel struct {
 	server *httptest.Server
 	code   [3]atomic.Int64 // deployments, by colour
 	name   string          // suffix of the version and the host that the processes report
+
+	reporting sync.Mutex // keeps an older report from replacing a newer one
 }
 
 // convergingBackend is a backend whose processes follow each publish at once.
@@ -84,6 +87,8 @@ func newUnservedPanel(t *testing.T, opts ...Option) *testPanel {
 
 // report makes all processes follow the current rules of the channel.
 func (e *testPanel) report() {
+	e.reporting.Lock()
+	defer e.reporting.Unlock()
 	ctx := context.Background()
 	text, err := e.memory.Load(ctx, sdk.ChannelDataID("checkout"))
 	if err != nil || text == "" {
