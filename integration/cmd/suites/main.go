@@ -34,6 +34,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/panel"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/integration/zookeeper"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
 func main() {
@@ -56,8 +57,9 @@ func modules(ctx context.Context) error {
 }
 
 // flags are the flags for go test. Three packages keep two processors busy. With more packages,
-// clients would lose their connections to an overloaded server.
-var flags = []string{"test", "-vet=off", "-count=1", "-timeout", "40m", "-p", "3", "-parallel", "8"}
+// clients would lose their connections to an overloaded server. The long form measures costs, so it
+// runs one package at a time.
+var flags = []string{"test", "-vet=off", "-count=1", "-timeout", soak.Pick("40m", "5h"), "-p", soak.Pick("3", "1"), "-parallel", "8"}
 
 // suites contains further arguments of go test.
 type suites []string
