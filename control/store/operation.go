@@ -146,7 +146,7 @@ func (r *operation) publishKeepingFence(ctx context.Context, next *sdk.Channel, 
 	}
 	doc, err := r.publishChannel(ctx, next, r.doc.Text, note)
 	if doc.Channel != nil {
-		r.doc = doc
+		r.doc, r.documentCheckedAt = doc, time.Now()
 	}
 	return err
 }

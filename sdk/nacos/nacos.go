@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients"
@@ -48,6 +49,8 @@ type Nacos struct {
 	proof    proof
 	versions versions
 	probe    *nacosprobe.Prober
+
+	readsLag atomic.Bool // a read after a publish has returned the previous document
 }
 
 var _ sdk.Source = (*Nacos)(nil)

@@ -30,8 +30,9 @@ var (
 )
 
 const (
-	absent       = "absent"        // never equals an MD5 sum, so the publish succeeds only if the document does not exist
-	confirmLimit = 2 * time.Second // maximum delay until a read returns a publish
+	absent       = "absent"               // never equals an MD5 sum, so the publish succeeds only if the document does not exist
+	confirmLimit = 2 * time.Second        // maximum delay until a read returns a publish
+	readLag      = 110 * time.Millisecond // usual delay: Nacos makes publishes readable every 100 ms
 	confirmPause = 250 * time.Millisecond
 )
 
@@ -62,9 +63,22 @@ func (n *Nacos) Publish(ctx context.Context, dataID, content, old string) error 
 	if err := n.Swap(ctx, dataID, content, old); err != nil {
 		return err
 	}
-	// A caller that reads after the publish must not get the previous document.
-	_, _ = n.await(ctx, dataID, func(now string) bool { return now != old })
+	n.awaitReadable(ctx, dataID, old)
 	return nil
+}
+
+// awaitReadable waits until reads no longer return the replaced document old. If the server has
+// lagged before, it skips the immediate read, which would only use up the read limit.
+func (n *Nacos) awaitReadable(ctx context.Context, dataID, old string) {
+	if n.readsLag.Load() && !pause.For(ctx, readLag) {
+		return
+	}
+	_, _ = n.await(ctx, dataID, func(now string) bool {
+		if now == old {
+			n.readsLag.Store(true)
+		}
+		return now != old
+	})
 }
 
 // Swap works like Publish but without the additional reads; it normally sends one request. It is
