@@ -40,7 +40,9 @@ func TestAsyncCountsUntilItsReply(t *testing.T) {
 			before := starts(payments[0]) + starts(payments[1])
 			replied := make(chan dubbotest.Result, 1)
 			go func() { replied <- c.call() }()
-			eventually.True(t, "the call is at the gate", func() bool { return starts(payments[0])+starts(payments[1]) == before+1 })
+			eventually.True(t, "the call is at the gate", func() bool {
+				return payments[0].AtGate()+payments[1].AtGate() == 1 && starts(payments[0])+starts(payments[1]) == before+1
+			})
 			wantSticky(t, c.caller.Call("x.payment", "", 20, 1)) // takes longer than sending the call
 			if f := c.caller.State().Channels[0].InFlight; f.Blue+f.Green != 1 {
 				t.Errorf("%+v in flight at the caller before the reply, want 1", f)

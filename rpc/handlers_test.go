@@ -117,6 +117,7 @@ func TestGoroutineOutlivesTheRequest(t *testing.T) {
 		wantInFlight(t, pricing, 0)
 		late := make(chan dubbotest.Result, 1)
 		go func() { late <- pricing.Release() }()
+		eventually.True(t, "the calls are at the gate", func() bool { return blue.AtGate()+green.AtGate() == 3 })
 		wantInFlight(t, pricing, 3)
 		blue.Release()
 		green.Release()

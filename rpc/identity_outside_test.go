@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -88,7 +89,7 @@ func versions(t *testing.T, caller *dubbotest.Node, want ...string) {
 // operator returns the operator's side of the Nacos.
 func (w *testRegistry) operator() (s *store.Store, warnings func() string) {
 	w.t.Helper()
-	n, err := nacos.Open(nacos.Config{Address: w.dev.Addr(), CacheDir: w.t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
+	n, err := nacos.Open(nacos.Config{Address: w.dev.Addr(), CacheDir: tempdir.New(w.t), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		w.t.Fatal(err)
 	}

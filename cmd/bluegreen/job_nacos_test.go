@@ -10,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -20,7 +21,7 @@ import (
 // jobProcess starts a process that runs jobs over Nacos until the test ends.
 func jobProcess(t *testing.T, addr string, id sdk.Identity, jobs map[string]int) {
 	t.Helper()
-	shared, err := jobnacos.Open(nacos.Config{Address: addr, Logger: silent, CacheDir: t.TempDir()})
+	shared, err := jobnacos.Open(nacos.Config{Address: addr, Logger: silent, CacheDir: tempdir.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -37,7 +38,7 @@ func processOf(t *testing.T, addr string, id sdk.Identity) *sdk.Client {
 func processWith(t *testing.T, addr string, source sdk.Source, id sdk.Identity) *sdk.Client {
 	t.Helper()
 	id.Host, id.PID = "host", 1
-	n, err := nacos.Open(nacos.Config{Address: addr, Logger: silent, CacheDir: t.TempDir()})
+	n, err := nacos.Open(nacos.Config{Address: addr, Logger: silent, CacheDir: tempdir.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +120,7 @@ func TestZeroReachesCallers(t *testing.T) { apart(t, testZeroReachesCallers) }
 
 func testZeroReachesCallers(t *testing.T) {
 	srv := devstack.RunT(t)
-	n, err := nacos.Open(nacos.Config{Address: srv.Addr(), Logger: silent, CacheDir: t.TempDir()})
+	n, err := nacos.Open(nacos.Config{Address: srv.Addr(), Logger: silent, CacheDir: tempdir.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -36,7 +37,7 @@ func (l *log) logger() *slog.Logger {
 
 func open(t *testing.T, cfg sdknacos.Config) *sdknacos.Nacos {
 	t.Helper()
-	cfg.CacheDir = t.TempDir()
+	cfg.CacheDir = tempdir.New(t)
 	n, err := sdknacos.Open(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -93,7 +94,7 @@ func put(ctx context.Context, t *testing.T, n *sdknacos.Nacos, dataID string, v 
 
 func follow(t *testing.T, cfg sdknacos.Config, opts ...sdk.Option) *sdk.Client {
 	t.Helper()
-	cfg.CacheDir = t.TempDir()
+	cfg.CacheDir = tempdir.New(t)
 	all := append([]sdk.Option{sdk.WithLastGoodFile(""), sdk.WithLogger(cfg.Logger), sdk.WithPollInterval(time.Second)}, opts...)
 	client, err := sdknacos.Start("gateway", cfg, all...)
 	if err != nil {

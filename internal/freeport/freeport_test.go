@@ -29,18 +29,18 @@ func TestPairLeavesHeldPorts(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("ports are held on Linux only")
 	}
-	const distance = 2
-	held := map[int]bool{} // so many that the neighbour of a free port is often one
-	for range 3000 {
+	// Linux chooses among about 7,000 ports, which all running tests share. One in 25 is held here.
+	const distance = 1000
+	held := map[int]bool{}
+	for range 300 {
 		held[New(t)] = true
 	}
-	for range 50 {
+	for range 500 {
 		low, high, err := ListenPair(distance)
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer low.Close()
-		defer high.Close()
+		_, _ = low.Close(), high.Close()
 		l, h := low.Addr().(*net.TCPAddr).Port, high.Addr().(*net.TCPAddr).Port
 		if h-l != distance || held[l] || held[h] {
 			t.Errorf("pair %d and %d, want a distance of %d and neither held", l, h, distance)

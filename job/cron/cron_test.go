@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/job/cron"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -26,7 +27,7 @@ func TestOneProcessRunsEachTime(t *testing.T) {
 	runs := map[time.Time]int{}
 	for _, color := range sdk.Colors {
 		app, err := bluegreen.Start("fare", bluegreen.WithIdentity(sdk.Identity{Service: "fare", Color: color}),
-			bluegreen.WithNacos(nacos.Config{Address: dev.Addr(), CacheDir: t.TempDir()}), bluegreen.WithClient(sdk.WithLastGoodFile("")))
+			bluegreen.WithNacos(nacos.Config{Address: dev.Addr(), CacheDir: tempdir.New(t)}), bluegreen.WithClient(sdk.WithLastGoodFile("")))
 		if err != nil {
 			t.Fatal(err)
 		}

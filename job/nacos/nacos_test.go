@@ -10,12 +10,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/coordtest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 func testConfig(t testing.TB, srv *devstack.Server) nacos.Config {
-	return nacos.Config{Address: srv.Addr(), CacheDir: t.TempDir(), Timeout: 2 * time.Second, Logger: slog.New(slog.DiscardHandler)}
+	return nacos.Config{Address: srv.Addr(), CacheDir: tempdir.New(t), Timeout: 2 * time.Second, Logger: slog.New(slog.DiscardHandler)}
 }
 
 // open returns a coordinator that is closed at the end of the test.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -104,7 +105,7 @@ func TestFirstRulesAreRead(t *testing.T) {
 }
 
 func TestStartRefuses(t *testing.T) {
-	cfg := Config{Address: "127.0.0.1:1", CacheDir: t.TempDir()}
+	cfg := Config{Address: "127.0.0.1:1", CacheDir: tempdir.New(t)}
 	t.Setenv(sdk.EnvColor, "red")
 	if _, err := Start("order", cfg); err == nil {
 		t.Error("an unknown colour is accepted")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -50,7 +51,7 @@ func TestServers(t *testing.T) {
 		}
 	}
 	for _, address := range []string{"https://a:8848", "ftp://a", "a/b", "a:0", "a:65000", "a:x", "a:", ":8848", "a b:1"} {
-		if _, err := Open(Config{Address: address, CacheDir: t.TempDir()}); err == nil {
+		if _, err := Open(Config{Address: address, CacheDir: tempdir.New(t)}); err == nil {
 			t.Errorf("address %q is accepted", address)
 		}
 	}

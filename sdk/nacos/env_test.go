@@ -14,6 +14,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
 )
 
@@ -135,7 +136,7 @@ func TestOpenNamesTheField(t *testing.T) {
 		"Timeout":                {Address: "a:1", Timeout: -1},
 		"Address":                {},
 	} {
-		cfg.CacheDir = t.TempDir()
+		cfg.CacheDir = tempdir.New(t)
 		_, err := Open(cfg)
 		e, ok := errors.AsType[*ConfigError](err)
 		if !ok || e.Field != want || e.Env != "" {
@@ -160,13 +161,13 @@ func TestVariablesOfNacosSDK(t *testing.T) {
 	}
 	t.Setenv("nacos_remote_client_rpc_tls_certChainFile", "/nowhere")
 	t.Setenv("nacos_remote_client_rpc_tls_certPrivateKey", "/nowhere")
-	if _, err := Open(Config{Address: "a:1", CacheDir: t.TempDir()}); err == nil {
+	if _, err := Open(Config{Address: "a:1", CacheDir: tempdir.New(t)}); err == nil {
 		t.Error("a key pair that is not there is accepted")
 	}
 }
 
 func TestConfigPrintsNoSecrets(t *testing.T) {
-	cfg := Config{Address: "a:1", Username: "u", Password: "geheim", AccessKey: "ak", SecretKey: "verborgen", CacheDir: t.TempDir(), Logger: discard()}
+	cfg := Config{Address: "a:1", Username: "u", Password: "geheim", AccessKey: "ak", SecretKey: "verborgen", CacheDir: tempdir.New(t), Logger: discard()}
 	n, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -24,7 +25,7 @@ func testContext(t testing.TB) context.Context {
 }
 
 func testConfig(t testing.TB, srv *devstack.Server) Config {
-	return Config{Address: srv.Addr(), CacheDir: t.TempDir(), Timeout: 2 * time.Second, Logger: slog.New(slog.DiscardHandler)}
+	return Config{Address: srv.Addr(), CacheDir: tempdir.New(t), Timeout: 2 * time.Second, Logger: slog.New(slog.DiscardHandler)}
 }
 
 // open returns a Nacos that is closed when the test ends.

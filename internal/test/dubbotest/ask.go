@@ -25,6 +25,13 @@ func (n *Node) StopStream() Result {
 	return Result{a.Replies, a.Errors}
 }
 
+// AtGate returns the number of calls that wait at the step @gate. A call counts as in flight before
+// it gets there, and an earlier Release does not unblock it.
+func (n *Node) AtGate() int {
+	n.t.Helper()
+	return n.command(command{Op: "gated"}).AtGate
+}
+
 // Release unblocks all work that waits at the node's gate. It returns the results of the goroutines
 // among it.
 func (n *Node) Release() Result {

@@ -37,6 +37,8 @@ func (n *node) do(c command) answer {
 		n.useStreams(c, &a)
 	case c.Op == "release":
 		n.release(&a)
+	case c.Op == "gated":
+		a.AtGate = n.odd.atGate()
 	case n.sdk == nil:
 		a.Error = "plain node"
 	default:

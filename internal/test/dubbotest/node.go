@@ -113,6 +113,7 @@ type answer struct {
 	Load    *Load             `json:"load,omitempty"`
 	Usage   *Usage            `json:"usage,omitempty"`
 	Held    *Held             `json:"held,omitempty"`
+	AtGate  int               `json:"atGate,omitempty"`
 	Ago     time.Duration     `json:"ago,omitempty"`
 	Counts  *tracing.Snapshot `json:"counts,omitempty"`
 }

@@ -19,6 +19,7 @@ import (
 type odd struct {
 	mu    sync.Mutex
 	gate  chan struct{} // closed by release
+	gated int           // calls that wait at the gate
 	stale context.Context
 	fails int
 	late  []chan lateReply
@@ -51,7 +52,7 @@ func (n *node) step(ctx context.Context, c planned) (string, error) {
 	case "@held":
 		n.leave(ctx, c.arg, tracing.FromContext(ctx).Hold())
 	case "@gate":
-		<-n.odd.closed()
+		<-n.odd.enterGate()
 	case "@wait", "@upto", "@after":
 		return n.wait(ctx, c)
 	case "@fail":
@@ -93,10 +94,18 @@ func (o *odd) first(ctx context.Context) context.Context {
 	return o.stale
 }
 
-func (o *odd) closed() chan struct{} {
+// enterGate returns a channel that the next release closes.
+func (o *odd) enterGate() chan struct{} {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.gated++
 	return o.gate
+}
+
+func (o *odd) atGate() int {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.gated
 }
 
 // fail reports whether this is one of the first n calls.
@@ -129,7 +138,7 @@ func (n *node) release(a *answer) {
 	a.Replies, a.Errors = map[string]int{}, map[string]int{}
 	n.odd.mu.Lock()
 	close(n.odd.gate)
-	n.odd.gate = make(chan struct{})
+	n.odd.gate, n.odd.gated = make(chan struct{}), 0
 	late := n.odd.late
 	n.odd.late = nil
 	n.odd.mu.Unlock()

@@ -78,7 +78,7 @@ func (w *testCluster) requestOutsideTheChannelHoldsTheClose(f *processGroup) {
 	eventually.True(w.t, "the request is in x", func() bool {
 		s := f.x.State()
 		c, _ := s.Of(channel)
-		return c.InFlight.Blue == 1
+		return c.InFlight.Blue == 1 && f.x.AtGate() == 1
 	})
 	closed := background(func() error { _, err := w.store.Close(w.ctx, channel, sdk.Blue); return err })
 	eventually.True(w.t, "control waits for x", func() bool { return w.waitedFor(store.Busy, "x", "") })
@@ -222,7 +222,7 @@ func (w *testCluster) abortLetsRequestsEnd(f *processGroup) {
 	eventually.True(w.t, "the request is in x", func() bool {
 		s := f.x.State()
 		c, _ := s.Of(channel)
-		return c.InFlight.Blue == 1
+		return c.InFlight.Blue == 1 && f.x.AtGate() == 1
 	})
 	aborted := background(func() error { _, err := w.store.Abort(w.ctx, channel, sdk.Blue, false); return err })
 	eventually.True(w.t, "new requests are green", func() bool {
