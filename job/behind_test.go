@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -40,12 +41,10 @@ func TestStaleRules(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newTestService(t)
 				rules := &frail{Source: w.source}
-				client, err := sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue, Boot: far, Host: far}, rules, sdk.WithLastGoodFile(""))
-				if err != nil {
-					t.Fatal(err)
-				}
+				client := sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue, Boot: far, Host: far}, rules)
 				p := &process{link: &link{server: w.memory}, name: far, client: client, killed: make(chan struct{})}
 				run := func(ctx context.Context, it Shard) error { return w.run(ctx, p, it) }
+				var err error
 				if p.job, err = New(tracing.New(client), "settle", Every(5*time.Second), 2, run, WithCoordinator(p.link)); err != nil {
 					t.Fatal(err)
 				}

@@ -1,12 +1,12 @@
 package mq
 
 import (
-	"log/slog"
 	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -212,11 +212,7 @@ func TestTracerAgreesWithDecisions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		client, err := sdk.NewClient(self, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = client.Shutdown(t.Context()) }()
+		client := sdktest.NewClient(t, self, source)
 		if err := client.WaitLoaded(t.Context()); err != nil {
 			t.Fatal(err)
 		}

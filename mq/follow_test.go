@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -56,12 +57,7 @@ func (w *subscriberCluster) client(c sdk.Color) *sdk.Client {
 
 func (w *subscriberCluster) process(id sdk.Identity) *sdk.Client {
 	w.t.Helper()
-	client, err := sdk.NewClient(id, w.source,
-		sdk.WithLogger(slog.New(slog.NewTextHandler(w.log, nil))), sdk.WithLastGoodFile(""))
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	return client
+	return sdktest.NewClient(w.t, id, w.source, sdk.WithLogger(slog.New(slog.NewTextHandler(w.log, nil))))
 }
 
 func (w *subscriberCluster) end(clients ...*sdk.Client) {

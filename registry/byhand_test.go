@@ -10,6 +10,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -31,7 +32,7 @@ func TestFollow(t *testing.T) {
 		"registered without share": {split(0, 1, sdk.Registered, sdk.Full), true, 1, "0", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, c.first, func(b *bench) {
+			inBubble(t, c.first, func(b *testProcess) {
 				f := newFake()
 				if _, err := Follow(b.client, f, []vo.RegisterInstanceParam{byHand("order", 8080)}); err != nil {
 					t.Fatal(err)
@@ -52,7 +53,7 @@ func TestFollow(t *testing.T) {
 }
 
 func TestFollowFollows(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		f := newFake()
 		f.others["order"] = green()
 		if _, err := Follow(b.client, f, []vo.RegisterInstanceParam{byHand("order", 8080), byHand("order", 8081), byHand("admin", 9090)}); err != nil {
@@ -80,7 +81,7 @@ func TestFollowFollows(t *testing.T) {
 
 // A difference at the second port is repaired, too.
 func TestFollowReconcilesEachPort(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		f := newFake()
 		n, err := Follow(b.client, f, []vo.RegisterInstanceParam{byHand("order", 8080), byHand("order", 8081)})
 		if err != nil {
@@ -96,7 +97,7 @@ func TestFollowReconcilesEachPort(t *testing.T) {
 }
 
 func TestFollowRefusesReplacingInstances(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		f := newFake()
 		first, err := Follow(b.client, f, []vo.RegisterInstanceParam{byHand("order", 8080)})
 		if err != nil {
@@ -122,7 +123,7 @@ func TestFollowRefusesReplacingInstances(t *testing.T) {
 }
 
 func TestFollowErrors(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		for _, c := range []struct {
 			name string
 			in   []vo.RegisterInstanceParam
@@ -155,7 +156,7 @@ func TestFollowErrors(t *testing.T) {
 
 // Callers learn of a deregistration half a second later. The program must respond until then.
 func TestFollowSaysFarewell(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		f := newFake()
 		var stopped time.Time
 		b.client.OnShutdown(sdk.StopRPC, "http", func(context.Context) error {
@@ -183,12 +184,8 @@ func TestFollowSaysFarewell(t *testing.T) {
 }
 
 func TestFollowWithoutColor(t *testing.T) {
-	inBubble(t, split(0, 1, sdk.Out, sdk.Full), func(b *bench) {
-		c, err := sdk.NewClient(sdk.Identity{Service: "order"}, b.source, sdk.WithLastGoodFile(""))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = c.Shutdown(context.Background()) }()
+	inBubble(t, split(0, 1, sdk.Out, sdk.Full), func(b *testProcess) {
+		c := sdktest.NewClient(b.t, sdk.Identity{Service: "order"}, b.source)
 		f := newFake()
 		p := byHand("order", 8080)
 		p.Weight = 7

@@ -45,7 +45,7 @@ func TestEditsOfABatch(t *testing.T) {
 		{"of a single instance, before", two[:1], true, 0, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 				f := newFake()
 				r := &console{fake: f}
 				edit := func() { f.set(func(f *fake) { f.overlay["order"] = 7 }) }

@@ -14,6 +14,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -128,8 +129,8 @@ func (f *fake) set(change func(*fake)) {
 	change(f)
 }
 
-// bench is a process with one record in a synctest bubble.
-type bench struct {
+// testProcess is a process with one record in a synctest bubble.
+type testProcess struct {
 	t      *testing.T
 	fake   *fake
 	source *sdk.MemorySource
@@ -145,9 +146,9 @@ const (
 
 // inBubble runs a test with a blue process of the service order. first contains the first rules;
 // with nil, the source is unavailable.
-func inBubble(t *testing.T, first *sdk.Channel, test func(*bench)) {
+func inBubble(t *testing.T, first *sdk.Channel, test func(*testProcess)) {
 	synctest.Test(t, func(t *testing.T) {
-		b := &bench{t: t, fake: newFake()}
+		b := &testProcess{t: t, fake: newFake()}
 		var err error
 		if b.source, err = sdk.NewMemorySource(); err != nil {
 			t.Fatal(err)
@@ -157,10 +158,7 @@ func inBubble(t *testing.T, first *sdk.Channel, test func(*bench)) {
 		} else {
 			b.publish(first)
 		}
-		b.client, err = sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue, Version: "v1"}, b.source, sdk.WithLastGoodFile(""))
-		if err != nil {
-			t.Fatal(err)
-		}
+		b.client = sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue, Version: "v1"}, b.source)
 		b.naming = Decorate(b.fake, b.client)
 		defer func() {
 			if err := b.client.Shutdown(context.Background()); err != nil {
@@ -172,7 +170,7 @@ func inBubble(t *testing.T, first *sdk.Channel, test func(*bench)) {
 	})
 }
 
-func (b *bench) publish(ch *sdk.Channel) {
+func (b *testProcess) publish(ch *sdk.Channel) {
 	b.t.Helper()
 	b.rev++
 	ch = ch.Clone()
@@ -191,12 +189,12 @@ func (b *bench) publish(ch *sdk.Channel) {
 }
 
 // after lets the given time pass.
-func (b *bench) after(d time.Duration) {
+func (b *testProcess) after(d time.Duration) {
 	time.Sleep(d) // in the bubble
 	synctest.Wait()
 }
 
-func (b *bench) register() {
+func (b *testProcess) register() {
 	b.t.Helper()
 	ok, err := b.naming.RegisterInstance(param())
 	if !ok || err != nil {
@@ -204,7 +202,7 @@ func (b *bench) register() {
 	}
 }
 
-func (b *bench) want(enabled bool, weight float64, meta string) {
+func (b *testProcess) want(enabled bool, weight float64, meta string) {
 	b.t.Helper()
 	got := b.fake.get(service)
 	if got.Enable != enabled || got.Weight != weight || got.Metadata["weight"] != meta {

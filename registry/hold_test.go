@@ -89,7 +89,7 @@ func TestColorIsHeldAfterAnOutage(t *testing.T) {
 			"[0s:[1 2 3] 2s:[3 1 2] 9s:[3 4 1 2] 12s:[3 4]]"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 				inner := &silent{fake: b.fake}
 				began, reported := time.Now(), []string{}
 				n := &Naming{INamingClient: inner, client: b.client, cfg: config{probe: func(i model.Instance) bool {
@@ -119,7 +119,7 @@ func TestColorIsHeldAfterAnOutage(t *testing.T) {
 }
 
 func TestPulseNotesAnOutage(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		gone := instances("blue 1")
 		b.after(time.Minute)
 		if got := b.naming.lost(gone, nil); len(got) != 0 {

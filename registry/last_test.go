@@ -29,7 +29,7 @@ func TestInstancesOfTheOtherColor(t *testing.T) {
 		{"green of another service has one", map[string][]model.Instance{service: of("stock")}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 				b.register()
 				p := param()
 				p.ServiceName = fresh
@@ -59,28 +59,28 @@ func TestLastColorStaysAfterALostWrite(t *testing.T) {
 	out := split(0, 1, sdk.Out, sdk.Full)
 	for _, c := range []struct {
 		name  string
-		fault func(*bench)
+		fault func(*testProcess)
 	}{
-		{"of a weight, which never arrived", func(b *bench) {
+		{"of a weight, which never arrived", func(b *testProcess) {
 			b.register()
 			b.fake.set(func(f *fake) { f.fail = away })
 			b.publish(split(1, 4, sdk.Full, sdk.Full))
 			b.after(time.Minute)
 			b.publish(out)
 		}},
-		{"of the registration", func(b *bench) {
+		{"of the registration", func(b *testProcess) {
 			b.fake.set(func(f *fake) { f.lost = away })
 			b.register()
 			b.publish(out)
 		}},
-		{"that disabled it", func(b *bench) {
+		{"that disabled it", func(b *testProcess) {
 			b.register()
 			b.fake.set(func(f *fake) { f.others[service], f.lost = green(), away })
 			b.publish(out)
 			b.after(jitter)
 			b.want(false, 1, "0")
 		}},
-		{"of nothing: it registers anew", func(b *bench) {
+		{"of nothing: it registers anew", func(b *testProcess) {
 			b.register()
 			b.publish(out)
 			b.after(time.Minute)
@@ -88,7 +88,7 @@ func TestLastColorStaysAfterALostWrite(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 				c.fault(b)
 				b.fake.set(func(f *fake) { f.fail, f.lost, f.others[service] = nil, nil, nil })
 				b.after(time.Minute)
@@ -109,7 +109,7 @@ func TestLastColorStaysAfterALostWrite(t *testing.T) {
 }
 
 func TestHoldingEndsWithTheRules(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.register()
 		writes := b.fake.count()
 		b.publish(split(0, 1, sdk.Out, sdk.Full))

@@ -47,7 +47,7 @@ func TestWanted(t *testing.T) {
 }
 
 func TestFirstRegistrationIsRight(t *testing.T) {
-	inBubble(t, split(0, 1, sdk.Out, sdk.Full), func(b *bench) {
+	inBubble(t, split(0, 1, sdk.Out, sdk.Full), func(b *testProcess) {
 		b.register()
 		b.want(false, 1, "0")
 		got := b.fake.get(service).Metadata
@@ -64,7 +64,7 @@ func TestFirstRegistrationIsRight(t *testing.T) {
 
 // Control expects the registry to list exactly the processes that have registered.
 func TestRegistrationIsReported(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		reported := func() bool { return slices.Contains(b.naming.client.State().Caps, "provider") }
 		if reported() {
 			t.Error("reported before anything is registered")
@@ -77,7 +77,7 @@ func TestRegistrationIsReported(t *testing.T) {
 }
 
 func TestOneWritePerChangeWithinTheJitter(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.register()
 		writes := b.fake.count()
 		b.publish(split(1, 2, sdk.Full, sdk.Full))
@@ -98,7 +98,7 @@ func TestOneWritePerChangeWithinTheJitter(t *testing.T) {
 
 // A release may use a longer random delay than the settings.
 func TestJitterOfTheRelease(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.register()
 		slow := split(1, 4, sdk.Full, sdk.Full)
 		slow.Release.Jitter = sdk.Duration(100 * jitter)
@@ -112,7 +112,7 @@ func TestJitterOfTheRelease(t *testing.T) {
 }
 
 func TestClosedUntilRulesAreRead(t *testing.T) {
-	inBubble(t, nil, func(b *bench) {
+	inBubble(t, nil, func(b *testProcess) {
 		b.register()
 		b.want(false, 1, "0")
 		b.source.SetError(nil)
@@ -132,7 +132,7 @@ func TestWithoutAnyRulesOpensOnlyIfAlone(t *testing.T) {
 		"Nacos refuses to list anybody": {func(f *fake) { f.forbidden = true }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, nil, func(b *bench) {
+			inBubble(t, nil, func(b *testProcess) {
 				b.fake.set(c.registry)
 				b.register()
 				b.after(2 * time.Minute)
@@ -143,7 +143,7 @@ func TestWithoutAnyRulesOpensOnlyIfAlone(t *testing.T) {
 }
 
 func TestNeverEmptiesAService(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.register()
 		b.publish(split(0, 1, sdk.Out, sdk.Full))
 		b.after(time.Minute)
@@ -163,13 +163,13 @@ func TestNeverEmptiesAService(t *testing.T) {
 	})
 }
 
-func stateOf(b *bench) (sdk.ChannelReport, bool) {
+func stateOf(b *testProcess) (sdk.ChannelReport, bool) {
 	s := b.client.State()
 	return s.Of("checkout")
 }
 
 func TestRetriesFailedWrites(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.register()
 		b.fake.set(func(f *fake) { f.fail = errors.New("client not connected") })
 		b.publish(split(1, 4, sdk.Full, sdk.Full))
@@ -186,7 +186,7 @@ func TestRetriesFailedWrites(t *testing.T) {
 }
 
 func TestRefusalIsAnError(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		p := param()
 		p.Metadata["methods"] = long(1024)
 		if ok, err := b.naming.RegisterInstance(p); ok || !errors.Is(err, ErrRefused) {
@@ -205,7 +205,7 @@ func TestRefusalIsAnError(t *testing.T) {
 }
 
 func TestDeregisteredStaysAway(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.register()
 		if ok, err := b.naming.DeregisterInstance(vo.DeregisterInstanceParam{Ip: "10.0.0.1", Port: 20000, ServiceName: service}); !ok || err != nil {
 			t.Fatal(ok, err)
@@ -219,7 +219,7 @@ func TestDeregisteredStaysAway(t *testing.T) {
 }
 
 func TestShutdownTakesEverythingBack(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.register()
 		app := vo.BatchRegisterInstanceParam{ServiceName: "order", Instances: []vo.RegisterInstanceParam{param()}}
 		if ok, err := b.naming.BatchRegisterInstance(app); !ok || err != nil {
@@ -242,7 +242,7 @@ func TestShutdownTakesEverythingBack(t *testing.T) {
 }
 
 func TestReconcileRepairsOnceThenReports(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.register()
 		writes := b.fake.count()
 		b.fake.set(func(f *fake) { f.overlay[service] = 7 })
@@ -265,7 +265,7 @@ func TestReconcileRepairsOnceThenReports(t *testing.T) {
 }
 
 func TestLostRecordComesBack(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.register()
 		b.after(time.Minute)
 		b.fake.set(func(f *fake) { delete(f.records, service) })
@@ -275,7 +275,7 @@ func TestLostRecordComesBack(t *testing.T) {
 }
 
 func TestRefuseStopsRegistration(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		want := errors.New("two names")
 		b.naming.Refuse(want)
 		if ok, err := b.naming.RegisterInstance(param()); ok || !errors.Is(err, want) {
@@ -285,7 +285,7 @@ func TestRefuseStopsRegistration(t *testing.T) {
 }
 
 func TestConsumersArePassedOn(t *testing.T) {
-	inBubble(t, split(0, 1, sdk.Out, sdk.Full), func(b *bench) {
+	inBubble(t, split(0, 1, sdk.Out, sdk.Full), func(b *testProcess) {
 		p := param()
 		p.ServiceName = "consumers:x.order::"
 		if ok, err := b.naming.RegisterInstance(p); !ok || err != nil {
@@ -298,7 +298,7 @@ func TestConsumersArePassedOn(t *testing.T) {
 }
 
 func TestLostWriteIsNoticedSoon(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.fake.set(func(f *fake) { f.others[service] = green() })
 		b.register()
 		b.after(time.Minute)

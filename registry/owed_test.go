@@ -1,11 +1,11 @@
 package registry
 
 import (
-	"context"
 	"errors"
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -19,20 +19,16 @@ func (f *fake) ServerHealthy() bool {
 }
 
 func TestUnreachableServerIsOwedTheRecord(t *testing.T) {
-	inBubble(t, split(1, 4, sdk.Full, sdk.Full), func(b *bench) {
-		neutral, err := sdk.NewClient(sdk.Identity{Service: "pricing"}, b.source, sdk.WithLastGoodFile(""))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = neutral.Shutdown(context.Background()) }()
-		other := &bench{t: t, fake: newFake(), source: b.source, client: neutral}
+	inBubble(t, split(1, 4, sdk.Full, sdk.Full), func(b *testProcess) {
+		neutral := sdktest.NewClient(b.t, sdk.Identity{Service: "pricing"}, b.source)
+		other := &testProcess{t: t, fake: newFake(), source: b.source, client: neutral}
 		other.naming = Decorate(other.fake, neutral)
-		for _, b := range []*bench{b, other} {
+		for _, b := range []*testProcess{b, other} {
 			b.fake.set(func(f *fake) { f.fail = errors.New("connection refused") })
 			b.register()
 		}
 		b.after(time.Minute)
-		for _, b := range []*bench{b, other} {
+		for _, b := range []*testProcess{b, other} {
 			b.fake.set(func(f *fake) { f.fail = nil })
 		}
 		b.after(time.Minute)
@@ -47,7 +43,7 @@ func TestUnreachableServerIsOwedTheRecord(t *testing.T) {
 }
 
 func TestServersNoIsAnError(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.fake.set(func(f *fake) { f.fail = errServerRefused })
 		if ok, err := b.naming.RegisterInstance(param()); ok || !errors.Is(err, errServerRefused) {
 			t.Errorf("got %t, %v; want %v", ok, err, errServerRefused)
@@ -60,20 +56,20 @@ func TestServersNoIsAnError(t *testing.T) {
 // succeeds, it must not wait for the end of the pause.
 func TestRetryPauseEndsEarly(t *testing.T) {
 	const outage = 45 * time.Second // the next attempt would be 61 s after the first
-	share := func(b *bench) { b.publish(split(1, 4, sdk.Full, sdk.Full)) }
+	share := func(b *testProcess) { b.publish(split(1, 4, sdk.Full, sdk.Full)) }
 	for name, c := range map[string]struct {
 		fail  error
-		after func(*bench)
+		after func(*testProcess)
 	}{
-		"Nacos is back": {errors.New("connection refused"), func(*bench) {}},
-		"rules are new": {errServerRefused, func(b *bench) {
+		"Nacos is back": {errors.New("connection refused"), func(*testProcess) {}},
+		"rules are new": {errServerRefused, func(b *testProcess) {
 			b.publish(split(2, 8, sdk.Consuming, sdk.Full))
 			b.publish(split(1, 2, sdk.Full, sdk.Full))
 		}},
-		"both, an abort": {errors.New("connection refused"), func(b *bench) { b.after(2 * time.Second); b.publish(split(0, 1, sdk.Out, sdk.Full)) }},
+		"both, an abort": {errors.New("connection refused"), func(b *testProcess) { b.after(2 * time.Second); b.publish(split(0, 1, sdk.Out, sdk.Full)) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 				b.fake.set(func(f *fake) { f.others[service] = green() })
 				b.register()
 				b.fake.set(func(f *fake) { f.fail = c.fail })
@@ -94,7 +90,7 @@ func TestRetryPauseEndsEarly(t *testing.T) {
 
 // A write that waits under a long random delay does not delay new rules with a short one.
 func TestShorterDelayEndsALongerOne(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *bench) {
+	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.register()
 		b.after(time.Minute)
 		b.publish(split(1, 2, sdk.Full, sdk.Full))

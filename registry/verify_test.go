@@ -12,6 +12,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -120,10 +121,7 @@ func verified(t *testing.T, test func(f *forgetful, n *Naming, a, b *receivedLis
 		if err != nil {
 			t.Fatal(err)
 		}
-		client, err := sdk.NewClient(sdk.Identity{Service: "gateway"}, source, sdk.WithLastGoodFile(""))
-		if err != nil {
-			t.Fatal(err)
-		}
+		client := sdktest.NewClient(t, sdk.Identity{Service: "gateway"}, source)
 		f := &forgetful{fake: newFake(), pushes: map[*vo.SubscribeParam]func([]model.Instance, error){}, healthy: true}
 		f.change(false, 1)
 		n := Decorate(f, client, WithReader(func() (Reader, error) { return f, nil }))

@@ -18,7 +18,7 @@ func idle() *sdk.Channel {
 
 // An instance with weight 100 gets all calls if the others have weight 0.
 func TestWeightsStayAsRegisteredUntilTheChannelIsActive(t *testing.T) {
-	inBubble(t, idle(), func(b *bench) {
+	inBubble(t, idle(), func(b *testProcess) {
 		b.register()
 		b.after(time.Hour)
 		b.want(true, 1, "0")
@@ -49,7 +49,7 @@ func TestJoinsTheWeightsOfOtherProcesses(t *testing.T) {
 		{"next to a weight of its own", coloured("green", 100), 50, 50},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, idle(), func(b *bench) {
+			inBubble(t, idle(), func(b *testProcess) {
 				b.fake.set(func(f *fake) { f.others[service] = []model.Instance{c.other} })
 				p := param()
 				p.Weight = c.registered
@@ -96,7 +96,7 @@ func TestWeightsOfMethodsGiveWay(t *testing.T) {
 }
 
 func TestServicesTakeTurnsForTheirFirstWeights(t *testing.T) {
-	inBubble(t, idle(), func(b *bench) {
+	inBubble(t, idle(), func(b *testProcess) {
 		b.register()
 		b.after(time.Hour)
 		ch := split(1, 1, sdk.Full, sdk.Full)

@@ -15,6 +15,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/invocation"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -56,11 +57,7 @@ func newPath(t testing.TB, id sdk.Identity, channels ...*sdk.Channel) *path {
 
 func newPathFrom(t testing.TB, id sdk.Identity, source sdk.Source) *path {
 	t.Helper()
-	client, err := sdk.NewClient(id, source, sdk.WithLastGoodFile(""))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = client.Shutdown(context.Background()) })
+	client := sdktest.NewClient(t, id, source)
 	if err := client.WaitLoaded(context.Background()); err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -110,10 +111,7 @@ func TestReceiveLogsOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	var log bytes.Buffer
-	client, err := sdk.NewClient(sdk.Identity{Service: "user"}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
-	if err != nil {
-		t.Fatal(err)
-	}
+	client := sdktest.NewClient(t, sdk.Identity{Service: "user"}, source, sdk.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	tracer := tracing.New(client)
 	tracer.Wait(t.Context())
 	for _, text := range []string{"#1~order", "!2~order:b:1", "\xff", strings.Repeat("a", 2000), "b:g:1~a:b:1"} {
@@ -213,10 +211,7 @@ func TestWaitIsOverAfterTheStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		source.SetError(errors.New("unreachable"))
-		client, err := sdk.NewClient(sdk.Identity{Service: "user"}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-		if err != nil {
-			t.Fatal(err)
-		}
+		client := sdktest.NewClient(t, sdk.Identity{Service: "user"}, source)
 		tracer := tracing.New(client)
 		gone, cancel := context.WithCancel(t.Context())
 		cancel()

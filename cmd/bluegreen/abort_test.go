@@ -13,7 +13,7 @@ import (
 // If the process that runs a release has ended, each command reports the problem. Commands that
 // need that process return an error. Only abort works without it.
 func TestReleaseWithoutRunner(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		file := planFile(t, strings.Replace(briefPlan, "deploy:", "drain: {steps: [50], hold: 1h}\ndeploy:", 1))

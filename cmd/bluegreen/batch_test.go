@@ -15,7 +15,7 @@ import (
 
 func TestBatchNext(t *testing.T) {
 	keep := filepath.Join(t.TempDir(), "last.json")
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")
@@ -35,7 +35,7 @@ func TestBatchNext(t *testing.T) {
 		d.fails("batch next checkout blue --alive many", exitUsage, "--alive", `"many"`)
 		d.fails("batch next checkout blue --warm 3s", exitUsage, "--warm needs --wait")
 		d.must("batch next checkout blue --version v1") // returns a batch: the old version is v1 too, and no process has restarted
-		d.upgrade(sdk.Blue, "v1")
+		d.Upgrade(sdk.Blue, "v1")
 		<-time.After(time.Minute) // until the new processes have reported
 		d.fails("batch next checkout blue --version v1", exitAllNew, "no process is left to restart")
 		d.fails("batch next checkout blue --version v1 -o json", exitAllNew, `"processes": []`)

@@ -56,12 +56,12 @@ func (d *testCLI) release() (lines, screen, values watched) {
 		d.until("to " + color.String() + " by hand")
 		d.until("r1 is waiting")
 		<-time.After(5 * time.Second) // long enough for the watchers to show it
-		d.upgrade(color, "v2")
+		d.Upgrade(color, "v2")
 		d.must("promote checkout --note ready")
 		if i == 0 {
 			d.until("r1 is holding")
-			d.clients["boot0-v2"].Activity().Counter("checkout").Begin(sdk.Blue)
-			d.clients["boot0-v2"].Activity().Counter("checkout").End(sdk.Blue)
+			d.Clients["boot0-v2"].Activity().Counter("checkout").Begin(sdk.Blue)
+			d.Clients["boot0-v2"].Activity().Counter("checkout").End(sdk.Blue)
 			<-time.After(2 * time.Minute)
 		}
 	}
@@ -74,7 +74,7 @@ func (d *testCLI) release() (lines, screen, values watched) {
 
 // A release can be watched in each format. Afterwards, get and history show it.
 func TestWatchRelease(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		lines, screen, values := d.release()
 		lines.isLines(t)
 		screen.isScreen(t)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,40 +15,31 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // testCLI runs the commands of an operator against services in memory, on a fake clock.
 type testCLI struct {
-	t       *testing.T
-	memory  *store.Memory
-	clients map[string]*sdk.Client
-	colors  map[string][]sdk.Color // live colours by service; nil: both
+	*sdktest.Cluster
+
+	t      *testing.T
+	memory *store.Memory
+	colors map[string][]sdk.Color // live colours by service; nil: both
 }
 
-func atDesk(t *testing.T, f func(t *testing.T, d *testCLI)) {
+func withCLI(t *testing.T, f func(t *testing.T, d *testCLI)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		d := &testCLI{t: t, memory: store.NewMemory(), clients: map[string]*sdk.Client{}}
+		d := &testCLI{t: t, memory: store.NewMemory()}
+		d.Cluster = sdktest.NewCluster(t, d.memory)
 		for i, who := range []sdk.Identity{
 			{Service: "order", Color: sdk.Blue}, {Service: "order", Color: sdk.Green},
 			{Service: "payment", Color: sdk.Blue}, {Service: "payment", Color: sdk.Green}, {Service: "gateway"},
 		} {
 			who.Host, who.PID, who.Boot, who.Version = "host", 100+i, fmt.Sprintf("boot%d", i), "v1"
-			c, err := sdk.NewClient(who, d.memory, sdk.WithLogger(slog.New(slog.DiscardHandler)),
-				sdk.WithLastGoodFile(""), sdk.WithReporter(d.memory.Reporter()))
-			if err != nil {
-				t.Fatal(err)
-			}
-			d.clients[who.Boot] = c
+			d.Start(who)
 		}
-		defer func() {
-			for _, c := range d.clients {
-				if err := c.Shutdown(context.Background()); err != nil {
-					t.Error(err)
-				}
-			}
-		}()
 		f(t, d)
 	})
 }
@@ -103,7 +93,7 @@ func (d *testCLI) fails(line string, want int, words ...string) {
 
 // TestRelease executes the commands of the release in the documentation.
 func TestRelease(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		for _, line := range []string{
 			"channel create checkout --services order,payment", "lint", "get checkout",
@@ -141,7 +131,7 @@ func TestRelease(t *testing.T) {
 }
 
 func TestGolden(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		d.must("settings --jitter-max 0s")
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
@@ -149,12 +139,12 @@ func TestGolden(t *testing.T) {
 		golden(t, "get-active", d.must("get checkout"))
 		golden(t, "close", d.must("close checkout blue"))
 		golden(t, "explain", d.must("explain checkout --from gateway --text #7~checkout:b:2"))
-		d.clients["boot2"].Activity().Counter("checkout").Begin(sdk.Blue)
+		d.Clients["boot2"].Activity().Counter("checkout").Begin(sdk.Blue)
 		<-time.After(time.Minute)
 		golden(t, "get-revoked", d.must("get checkout"))
 		d.fails("wait checkout blue --drained --timeout 20s", exitHeld, "payment/blue host:102 [boot2] busy")
 		d.fails("lint", exitLint, "blue is out, but has started work")
-		d.clients["boot2"].Activity().Counter("checkout").End(sdk.Blue)
+		d.Clients["boot2"].Activity().Counter("checkout").End(sdk.Blue)
 	})
 }
 
@@ -189,7 +179,7 @@ func golden(t *testing.T, name, got string) {
 }
 
 func TestExitCodes(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("channel create billing --services payment")
@@ -215,10 +205,7 @@ func TestExitCodes(t *testing.T) {
 		d.fails("channel delete checkout", exitRefused, "finish it first")
 		d.memory.RemoveAgent("boot0")
 		d.fails("close checkout blue --timeout 5s", exitHeld, "order/blue short 0 of 1")
-		if err := d.clients["boot0"].Shutdown(t.Context()); err != nil {
-			t.Error(err)
-		}
-		delete(d.clients, "boot0")
+		d.Stop("boot0")
 		d.fails("share checkout blue=1 green=3 --timeout 5s", exitHeld, "order/blue", "active  blue 25% full, green 75% full\n")
 		d.memory.SetError(fmt.Errorf("no route"))
 		d.fails("get checkout", exitError, "no route")
@@ -227,7 +214,7 @@ func TestExitCodes(t *testing.T) {
 }
 
 func TestJSON(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")
@@ -267,7 +254,7 @@ func TestJSON(t *testing.T) {
 
 // explain returns the same decisions as the SDK, with the rules of a live caller.
 func TestExplain(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")
@@ -300,7 +287,7 @@ func TestExplain(t *testing.T) {
 		d.colors = nil
 		d.fails("explain", exitUsage, "name a channel")
 		// For a caller that is behind, explain uses the rules that the caller has.
-		r := d.clients["boot4"].State()
+		r := d.Clients["boot4"].State()
 		d.must("share checkout 1:3")
 		d.memory.PutAgent(r)
 		if got := d.must("explain --from gateway --to payment"); !strings.Contains(got, "has revision 2, published is 3") || !strings.Contains(got, "blue 50% full") {
@@ -310,7 +297,7 @@ func TestExplain(t *testing.T) {
 }
 
 func TestWatch(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		ctx, cancel := context.WithCancel(t.Context())
@@ -334,14 +321,14 @@ func TestWatch(t *testing.T) {
 
 // wait --watch ends when the certificate is revoked.
 func TestWaitDrainedWatch(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")
 		d.must("close checkout blue")
 		go func() {
 			<-time.After(time.Minute)
-			c := d.clients["boot0"].Activity().Counter("checkout")
+			c := d.Clients["boot0"].Activity().Counter("checkout")
 			c.Begin(sdk.Blue)
 			c.End(sdk.Blue)
 		}()

@@ -23,12 +23,12 @@ func (h hijackable) Hijack() (net.Conn, *bufio.ReadWriter, error) { return h.con
 // A colour is not drained while a handler serves a WebSocket or an event stream.
 func TestDrainWaitsForStreams(t *testing.T) {
 	for header, kind := range map[string]string{"Upgrade": "websocket", "Accept": "text/event-stream"} {
-		atDesk(t, func(t *testing.T, d *testCLI) {
+		withCLI(t, func(t *testing.T, d *testCLI) {
 			<-time.After(time.Minute)
 			d.must("channel create checkout --services order,payment")
 			d.must("activate checkout")
 			client, server := net.Pipe()
-			handler := tracing.New(d.clients["boot0"]).Middleware()(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			handler := tracing.New(d.Clients["boot0"]).Middleware()(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				var err error
 				if header == "Upgrade" {
 					_, _, err = http.NewResponseController(w).Hijack()

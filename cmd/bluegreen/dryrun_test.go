@@ -13,7 +13,7 @@ import (
 
 // A dry run shows every document that the command would write, but writes none.
 func TestDryRun(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		tests := []struct {
 			line string
@@ -78,7 +78,7 @@ func (d *testCLI) documents() map[string]string {
 }
 
 func TestDryRunPrintsChanges(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		if out := d.must("apply --dry-run " + planFile(t, manualPlan)); !strings.Contains(out, "would write bluegreen.release.checkout") {

@@ -12,7 +12,7 @@ import (
 
 // The commands of a deployment script fail after an abort, although the colour is still drained.
 func TestFence(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.fails("fence", exitUsage, "is not set")

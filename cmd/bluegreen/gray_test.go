@@ -33,7 +33,7 @@ entry:
 func TestGray(t *testing.T) {
 	rules, ids := file(t, "gray.yaml", grayRules), file(t, "ids", "ann\nbob # of sales\n")
 	shadowed := file(t, "bad.yaml", strings.Replace(grayRules, "{attribute: app, version: {from: 2.3}}", "{attribute: user, list: staff}", 1))
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout --release one")
@@ -76,7 +76,7 @@ func TestZero(t *testing.T) {
 	rings := file(t, "rings.yaml", "key: tenant\nrings:\n  - {name: G0, upTo: 20, in: [own]}\n  - {name: G1, upTo: 100}\n")
 	friends := file(t, "friends", "own\n")
 	overlap := file(t, "overlap.yaml", "key: tenant\nrings:\n  - {name: G0, upTo: 20, in: [own]}\n  - {name: G1, upTo: 40, list: friends}\n  - {name: G2, upTo: 100}\n")
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout --release one --stable green")
@@ -98,7 +98,7 @@ func TestZero(t *testing.T) {
 
 func TestPass(t *testing.T) {
 	key := filepath.Join(t.TempDir(), "pass.key")
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("pass key " + key)
 		d.fails("pass key "+key, exitError, "file exists")

@@ -31,7 +31,7 @@ func TestOnPublish(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "log")
 	hook := script(t, `cat >>`+log+`.json
 echo "$BLUE_GREEN_CHANNEL $BLUE_GREEN_REVISION $BLUE_GREEN_STATE $BLUE_GREEN_SHARE_BLUE:$BLUE_GREEN_SHARE_GREEN $BLUE_GREEN_STAGE_BLUE $BLUE_GREEN_STAGE_GREEN" >>`+log)
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout --on-publish " + hook)
 		d.must("share checkout 1:3 --on-publish " + hook)
@@ -63,7 +63,7 @@ echo "$BLUE_GREEN_CHANNEL $BLUE_GREEN_REVISION $BLUE_GREEN_STATE $BLUE_GREEN_SHA
 // If the hook fails, the publish stays valid and the exit code reports the failure.
 func TestOnPublishFails(t *testing.T) {
 	hook := script(t, "echo no such upstream >&2; exit 3\n")
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		d.must("channel create checkout --services order,payment")
 		code, out, errs := d.run("activate checkout -o json --on-publish " + hook)
 		if code != exitHook {
@@ -85,7 +85,7 @@ func TestOnPublishFails(t *testing.T) {
 
 func TestReplicasHook(t *testing.T) {
 	hook := script(t, "echo order=2\necho payment/blue=0\n")
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		d.must("channel create checkout --services order,payment")
 		code, _, errs := d.run("activate checkout --timeout 3s --replicas-hook " + hook)
 		if code != exitHeld || !strings.Contains(errs, "order") || !strings.Contains(errs, "2") {

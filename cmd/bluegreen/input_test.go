@@ -27,7 +27,7 @@ func (d *testCLI) typed(args ...string) (code int, stdout, stderr string) {
 // TestListsInFlags checks that flags accept lists with all common separators. For an unknown name,
 // the error suggests the most similar one.
 func TestListsInFlags(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		for i, services := range []string{"order,payment", "order, payment", "order\npayment\n", "order，payment，", "order payment"} {
 			name := fmt.Sprintf("shop%d", i)
@@ -81,7 +81,7 @@ func TestListPut(t *testing.T) {
 		good[name] = file(t, name, text)
 	}
 	empty, rounded, tables := file(t, "empty", ""), file(t, "rounded", "6.22202E+18\n"), file(t, "orders", "user_id,order_id\n10086,7\n")
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		for name, path := range good {
 			d.fails("list put friends "+path+" --owner sales", exitOK, "1 ids: 10086")
 			if got := d.must("list get friends --has 10086"); got != "true\n" {
@@ -116,7 +116,7 @@ func TestLintKnowsFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		for _, tt := range []struct {
 			text string
 			exit int
@@ -181,7 +181,7 @@ func TestNameServers(t *testing.T) {
 // TestHandEditedShare checks that lint finds a share with a typing error from the Nacos console,
 // and that repair publishes the last valid rules again.
 func TestHandEditedShare(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		d.must("channel create shop --services order,payment")
 		good := d.must("channel get shop")
 		for typed, want := range map[string]string{

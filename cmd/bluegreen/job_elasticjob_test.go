@@ -17,7 +17,7 @@ import (
 
 func TestElasticjobUsage(t *testing.T) {
 	const zookeeper = "job elasticjob order --zookeeper 127.0.0.1:1 --zookeeper-namespace jobs "
-	atDesk(t, func(_ *testing.T, d *testCLI) {
+	withCLI(t, func(_ *testing.T, d *testCLI) {
 		for line, want := range map[string]string{
 			"job elasticjob":                               "SERVICE is missing",
 			"job elasticjob order":                         "--zookeeper is missing",

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -14,16 +13,11 @@ import (
 // tester starts a process of the service order in a lane.
 func (w *jobCluster) tester(boot, lane string) {
 	w.t.Helper()
-	c, err := sdk.NewClient(sdk.Identity{Service: "order", Lane: lane, Host: "desk", Boot: boot}, w.memory,
-		sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""), sdk.WithReporter(w.memory.Reporter()))
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	w.clients[boot] = c
+	w.Start(sdk.Identity{Service: "order", Lane: lane, Host: "desk", Boot: boot})
 }
 
 func TestJobRunInLane(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobCluster) {
+	withJobs(t, func(t *testing.T, w *jobCluster) {
 		w.must("lane set f-1 order")
 		w.must("lane set f-2 payment")
 		<-time.After(time.Minute)
@@ -58,10 +52,7 @@ func TestJobRunInLane(t *testing.T) {
 			t.Errorf("in a lane that is not there: %v", err)
 		}
 		w.tester("test2", "f-1")
-		if err := w.clients["test1"].Shutdown(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		delete(w.clients, "test1")
+		w.Stop("test1")
 		w.start("test2", "settle", hourly, 3, 0)
 		<-time.After(time.Minute)
 		if got, err := w.edit(jobEdit{lane: "f-1"}, ask); err != nil || !strings.Contains(got, "nothing starts yet: the processes that serve lane f-1 have another number of shards than 2") {

@@ -23,9 +23,9 @@ type jobCluster struct {
 	ids    []string
 }
 
-func atJobs(t *testing.T, f func(t *testing.T, w *jobCluster)) {
+func withJobs(t *testing.T, f func(t *testing.T, w *jobCluster)) {
 	t.Helper()
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		f(t, &jobCluster{testCLI: d})
@@ -43,7 +43,7 @@ func (w *jobCluster) start(boot, name string, schedule job.Schedule, items int, 
 			return context.Cause(ctx)
 		}
 	}
-	client := w.clients[boot]
+	client := w.Clients[boot]
 	if _, err := job.New(tracing.New(client), name, schedule, items, run, append(opts, job.WithCoordinator(&w.shared))...); err != nil {
 		w.t.Fatal(err)
 	}
@@ -108,7 +108,7 @@ func release(a *app) func(context.Context, *jobDesk, jobEdit) error { return a.r
 func ask(a *app) func(context.Context, *jobDesk, jobEdit) error     { return a.runJob }
 
 func TestJobGolden(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobCluster) {
+	withJobs(t, func(t *testing.T, w *jobCluster) {
 		minutely := job.Every(time.Minute)
 		w.start("boot0", "settle", minutely, 4, 10*time.Second)
 		w.start("boot1", "settle", minutely, 4, 10*time.Second)
@@ -136,7 +136,7 @@ func TestJobGolden(t *testing.T) {
 
 // The processes run the shards at the next trigger time as status predicts.
 func TestJobPreview(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobCluster) {
+	withJobs(t, func(t *testing.T, w *jobCluster) {
 		hourly := job.Every(time.Hour)
 		for _, boot := range []string{"boot0", "boot1"} {
 			w.start(boot, "settle", hourly, 6, 0)
@@ -165,7 +165,7 @@ func TestJobPreview(t *testing.T) {
 }
 
 func TestJobWithoutRunner(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobCluster) {
+	withJobs(t, func(t *testing.T, w *jobCluster) {
 		w.must("activate checkout")
 		w.must("close checkout blue")
 		wantText := func(want ...string) {
@@ -206,16 +206,13 @@ func TestJobWithoutRunner(t *testing.T) {
 		if _, err := w.edit(jobEdit{reason: "x"}, hold); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.clients["boot0"].Shutdown(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		delete(w.clients, "boot0")
+		w.Stop("boot0")
 		wantText("on hold since", "by ann@desk: x", "of green, have another definition")
 	})
 }
 
 func TestJobEdits(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobCluster) {
+	withJobs(t, func(t *testing.T, w *jobCluster) {
 		w.start("boot0", "settle", job.Every(time.Hour), 3, 5*time.Second)
 		w.start("boot1", "settle", job.Every(time.Hour), 3, 5*time.Second)
 		<-time.After(time.Minute)
@@ -252,7 +249,7 @@ func TestJobEdits(t *testing.T) {
 }
 
 func TestJobDryRun(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobCluster) {
+	withJobs(t, func(t *testing.T, w *jobCluster) {
 		w.start("boot0", "settle", job.Every(time.Minute), 2, 0)
 		<-time.After(90 * time.Second)
 		id := job.DataID("order", "settle")
@@ -292,7 +289,7 @@ func TestJobRunClock(t *testing.T) {
 
 // A shard that skips a trigger because it is running does not count as run.
 func TestJobRunLeftOut(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobCluster) {
+	withJobs(t, func(t *testing.T, w *jobCluster) {
 		every := job.Every(time.Minute)
 		w.start("boot0", "settle", every, 1, 70*time.Second, job.WithoutMisfire())
 		<-time.After(time.Until(every.Next(time.Now())) + 30*time.Second)
@@ -304,7 +301,7 @@ func TestJobRunLeftOut(t *testing.T) {
 }
 
 func TestJobUnknown(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobCluster) {
+	withJobs(t, func(t *testing.T, w *jobCluster) {
 		find := func(service, name string) string {
 			_, err := w.do(formText, func(_ *app, d *jobDesk) error {
 				_, err := d.status(t.Context(), service, name)
@@ -331,7 +328,7 @@ func TestJobUnknown(t *testing.T) {
 }
 
 func TestJobUsage(t *testing.T) {
-	atDesk(t, func(_ *testing.T, d *testCLI) {
+	withCLI(t, func(_ *testing.T, d *testCLI) {
 		for line, want := range map[string]string{
 			"job nonsense":                 "nonsense",
 			"job stauts order settle":      "did you mean status?",
@@ -346,7 +343,7 @@ func TestJobUsage(t *testing.T) {
 }
 
 func TestJobJSON(t *testing.T) {
-	atJobs(t, func(t *testing.T, w *jobCluster) {
+	withJobs(t, func(t *testing.T, w *jobCluster) {
 		w.start("boot0", "settle", job.Every(time.Minute), 2, 0)
 		<-time.After(2 * time.Minute)
 		out, err := w.do(formJSON, func(a *app, d *jobDesk) error { return a.listJobs(t.Context(), d, "") })

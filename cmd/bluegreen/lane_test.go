@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -12,7 +11,7 @@ import (
 
 func TestLane(t *testing.T) {
 	never := file(t, "never.yaml", "when:\n  - {attribute: user, in: [ann]}\n  - {attribute: user, in: [bob]}\n")
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("settings --jitter-max 0s")
 		d.must("lane header x-lane")
@@ -44,11 +43,7 @@ func TestLane(t *testing.T) {
 			t.Errorf("explain: %s", got)
 		}
 
-		tester, err := sdk.NewClient(sdk.Identity{Service: "order", Lane: "f-1", Host: "desk", Boot: "laned"}, d.memory, sdk.WithLogger(slog.New(slog.DiscardHandler)),
-			sdk.WithLastGoodFile(""), sdk.WithReporter(d.memory.Reporter()))
-		if err != nil {
-			t.Fatal(err)
-		}
+		tester := d.Start(sdk.Identity{Service: "order", Lane: "f-1", Host: "desk", Boot: "laned"})
 		<-time.After(time.Minute)
 		if got := d.must("lane list"); !strings.Contains(got, "  order on desk -\n") || !strings.Contains(got, "no process yet: coupon\n") {
 			t.Errorf("lane list with a process: %s", got)

@@ -37,12 +37,12 @@ func TestLine(t *testing.T) {
 	gray := file(t, "gray.yaml", "key: tenant\nentry:\n  - {name: own, take: current, when: [{attribute: tenant, in: [own]}]}\n")
 	bad := file(t, "bad.yaml", "key: tenant\nentry:\n  - {name: own, take: blue, when: [{attribute: tenant, in: [own]}]}\n")
 	never := file(t, "never.yaml", "entry:\n  - {name: old, take: current, expires: 1999-01-01, when: [{attribute: tenant, in: [own]}]}\n")
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		d.fails("line show spark", exitError, "line spark: no such line")
 		d.fails("line add spark", exitUsage, "SET is missing")
 		d.fails("line add spark 3.4 home", exitUsage, `"home": want each name once`)
 		d.must("line add spark 3.4 home=/opt/spark-3.4 image=spark:3.4")
-		gateway := line.Follow(d.clients["boot4"], "spark")
+		gateway := line.Follow(d.Clients["boot4"], "spark")
 		unit, err := gateway.Begin(t.Context(), nil)
 		if err != nil {
 			t.Fatal(err)

@@ -24,10 +24,10 @@ func (s subscriber) Messages() sdk.Messages {
 // The new code subscribes to one more topic than the old code of the same group.
 func TestOneMoreTopic(t *testing.T) {
 	release := planFile(t, manualPlan)
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		for boot, topics := range map[string][]string{"boot0": {"orders", "refunds"}, "boot1": {"orders"}} {
-			d.clients[boot].AddPart(sdk.KindMQ, subscriber{"order", topics})
-			d.clients[boot].Recheck()
+			d.Clients[boot].AddPart(sdk.KindMQ, subscriber{"order", topics})
+			d.Clients[boot].Recheck()
 		}
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
@@ -44,9 +44,9 @@ func TestOneMoreTopic(t *testing.T) {
 // If the name of a lane's consumer group would be too long, lane set returns an error and does not
 // open the lane.
 func TestLaneOfLongGroup(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
-		d.clients["boot0"].AddPart(sdk.KindMQ, subscriber{strings.Repeat("g", 107), []string{"orders"}})
-		d.clients["boot0"].Recheck()
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		d.Clients["boot0"].AddPart(sdk.KindMQ, subscriber{strings.Repeat("g", 107), []string{"orders"}})
+		d.Clients["boot0"].Recheck()
 		<-time.After(time.Minute)
 		d.fails("lane set feature order", exitRefused, "__lane_feature", "RocketMQ allows 120")
 		if got := d.must("lane list"); got != "" {
@@ -56,7 +56,7 @@ func TestLaneOfLongGroup(t *testing.T) {
 }
 
 func TestLintMessages(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("channel create nightly --services order")
@@ -88,10 +88,10 @@ func TestLintMessages(t *testing.T) {
 
 // The history contains groups whose names are too long for a retry topic.
 func TestLintLongGroups(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		sub := mq.Subscription{Group: strings.Repeat("g", 114), Topic: "orders"}
-		d.clients["boot0"].AddPart(sdk.KindMQ, subscriber{sub.Group, []string{sub.Topic}})
-		d.clients["boot0"].Recheck()
+		d.Clients["boot0"].AddPart(sdk.KindMQ, subscriber{sub.Group, []string{sub.Topic}})
+		d.Clients["boot0"].Recheck()
 		<-time.After(time.Minute)
 		d.must("lint")
 		must := func(h *mq.History, err error) *mq.History {

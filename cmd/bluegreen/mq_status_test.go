@@ -29,9 +29,9 @@ func (b slowBroker) Look(context.Context, mq.Subscription) ([]handover.Group, er
 func mqStatus(t *testing.T, b handover.Broker) (stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	atDesk(t, func(t *testing.T, d *testCLI) {
-		d.clients["boot0"].AddPart(sdk.KindMQ, subscriber{"order", []string{"orders", "refunds"}})
-		d.clients["boot0"].Recheck()
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		d.Clients["boot0"].AddPart(sdk.KindMQ, subscriber{"order", []string{"orders", "refunds"}})
+		d.Clients["boot0"].Recheck()
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order")
 		brokers := func([]string, primitive.Credentials) (handover.Broker, func(), error) { return b, func() {}, nil }

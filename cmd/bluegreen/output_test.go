@@ -35,7 +35,7 @@ func TestDidYouMean(t *testing.T) {
 }
 
 func TestSuggestions(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		d.fails("opne checkout blue", exitUsage, "did you mean open?")
 		d.fails("channel crate x", exitUsage, "did you mean create?")
 		d.fails("registry guards x", exitUsage, "did you mean guard?")
@@ -46,7 +46,7 @@ func TestSuggestions(t *testing.T) {
 
 // YAML output has the same names and values as JSON output.
 func TestYAML(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		for _, line := range []string{"get checkout", "channel list", "channel get checkout", "history checkout", "settings", "lint", "version", "explain checkout"} {
@@ -70,7 +70,7 @@ func TestYAML(t *testing.T) {
 }
 
 func TestComplete(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order")
 		d.must("channel create billing --services payment")
@@ -146,7 +146,7 @@ func TestStatusCodes(t *testing.T) {
 
 // A release that is in progress is a result, not an error.
 func TestHealthyAnswers(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		apply := make(chan struct{})

@@ -178,12 +178,12 @@ func agentsOf(service string) string { return "agent." + service }
 
 // If a process does not get the new rules, close stops before the colour changes.
 func TestStuckAtAnOldRevision(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")
-		stuck := d.clients["boot0"].State()
-		if err := d.clients["boot0"].Shutdown(t.Context()); err != nil {
+		stuck := d.Clients["boot0"].State()
+		if err := d.Clients["boot0"].Shutdown(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		d.memory.PutAgent(stuck)
@@ -198,7 +198,7 @@ func TestStuckAtAnOldRevision(t *testing.T) {
 // If two operators drain a colour at the same time, each of them succeeds or gets a conflict.
 // Afterwards there is one certificate.
 func TestTwoOperators(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")

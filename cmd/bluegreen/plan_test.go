@@ -1,9 +1,7 @@
 package main
 
 import (
-	"context"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -32,28 +30,6 @@ func planFile(t *testing.T, text string) string {
 	return name
 }
 
-// upgrade restarts the processes of a colour with new code.
-func (d *testCLI) upgrade(color sdk.Color, version string) {
-	d.t.Helper()
-	for boot, c := range d.clients {
-		who := c.Identity()
-		if who.Color != color {
-			continue
-		}
-		if err := c.Shutdown(context.Background()); err != nil {
-			d.t.Fatal(err)
-		}
-		delete(d.clients, boot)
-		who.Boot, who.Version, who.Start = boot+"-"+version, version, time.Now()
-		next, err := sdk.NewClient(who, d.memory, sdk.WithLogger(slog.New(slog.DiscardHandler)),
-			sdk.WithLastGoodFile(""), sdk.WithReporter(d.memory.Reporter()))
-		if err != nil {
-			d.t.Fatal(err)
-		}
-		d.clients[who.Boot] = next
-	}
-}
-
 // until blocks until the status of the release contains the words.
 func (d *testCLI) until(words string) {
 	d.t.Helper()
@@ -69,7 +45,7 @@ func (d *testCLI) until(words string) {
 
 // TestApply runs a release by its plan. An operator does the deployments and the acceptance.
 func TestApply(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		file := planFile(t, manualPlan)
 		d.must("channel create checkout --services order,payment")
@@ -85,7 +61,7 @@ func TestApply(t *testing.T) {
 		d.until("deploy to blue by hand")
 		d.until("r1 is waiting")
 		d.fails("retry checkout", exitRefused, "not possible now", "the release is waiting")
-		d.upgrade(sdk.Blue, "v2")
+		d.Upgrade(sdk.Blue, "v2")
 		d.must("promote checkout")
 		d.until("r1 is holding")
 		d.fails("override checkout headroom", exitUsage, "--reason is missing")
@@ -99,14 +75,14 @@ func TestApply(t *testing.T) {
 		d.must("retry checkout")
 		d.until("r1 is waiting")
 		d.must("promote checkout")
-		d.upgrade(sdk.Blue, "v3") // otherwise the faulty code would still be there
+		d.Upgrade(sdk.Blue, "v3") // otherwise the faulty code would still be there
 		<-time.After(10 * time.Minute)
 		d.until("accept blue")
 		d.must("promote checkout")
 		<-time.After(10 * time.Minute)
 		d.until("r1 is waiting")
 		d.fails("abort checkout", exitRefused, "green has no old code any more")
-		d.upgrade(sdk.Green, "v3")
+		d.Upgrade(sdk.Green, "v3")
 		d.must("promote checkout")
 		d.until("r1 is completed")
 		if got := <-done; !strings.HasPrefix(got, "exit 0") || !strings.Contains(got, "r1 is completed") {
@@ -118,7 +94,7 @@ func TestApply(t *testing.T) {
 }
 
 func TestBadPlan(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		for text, want := range map[string]string{
 			strings.Replace(manualPlan, "first: blue", "first: red", 1):              "line 4: first",
 			strings.Replace(manualPlan, "[1, 50]", "[50, 1]", 1):                     "line 7: ramp.steps[1]: ",

@@ -14,7 +14,7 @@ import (
 )
 
 func TestPlan(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		file := planFile(t, manualPlan)
 		if out := d.must("plan " + file); !strings.Contains(out, "as far as the file says: channel checkout: no such channel") {
@@ -48,7 +48,7 @@ func TestPlan(t *testing.T) {
 }
 
 func TestLintPlan(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		d.fails("lint "+planFile(t, strings.Replace(manualPlan, "first: blue", "first: red", 1)), exitLint, "problem: ", "line 4: first")
 		if out := d.must("lint " + planFile(t, manualPlan)); !strings.Contains(out, "notice: ") || !strings.Contains(out, "drain.hold: ") {
 			t.Errorf("got\n%s", out)
@@ -58,7 +58,7 @@ func TestLintPlan(t *testing.T) {
 }
 
 func TestSimulate(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		file := planFile(t, manualPlan)
 		out := d.must("simulate --services order,payment --key user-id --requests 2000 --users 100 " + file)
 		for _, want := range []string{"share blue=1 green=99", "2000 requests per document, 100 users", "0 crossings"} {

@@ -162,7 +162,7 @@ func testGuardOverNacos(t *testing.T) {
 }
 
 func TestGuardUsage(t *testing.T) {
-	atDesk(t, func(_ *testing.T, d *testCLI) {
+	withCLI(t, func(_ *testing.T, d *testCLI) {
 		for line, want := range map[string]string{
 			"registry guard":                       "SERVICE is missing",
 			"registry guard order":                 "want --color-by, or --blue and --green",

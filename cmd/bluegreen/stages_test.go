@@ -36,7 +36,7 @@ func (d *testCLI) through(channel, version string) {
 			}
 			<-time.After(time.Second)
 		}
-		d.upgrade(c, version)
+		d.Upgrade(c, version)
 		d.must("promote " + channel)
 	}
 }
@@ -44,7 +44,7 @@ func (d *testCLI) through(channel, version string) {
 // The second stage begins only after the first one is completed with the same text and an operator
 // starts it. Another process can run it.
 func TestStages(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create rehearsal --services payment")
 		d.must("channel create checkout --services order")

@@ -14,7 +14,7 @@ import (
 func TestApplyIsQuiet(t *testing.T) {
 	for name, terminal := range map[string]func() (int, int){"file": nil, "terminal": func() (int, int) { return 60, 20 }} {
 		t.Run(name, func(t *testing.T) {
-			atDesk(t, func(t *testing.T, d *testCLI) {
+			withCLI(t, func(t *testing.T, d *testCLI) {
 				<-time.After(time.Minute)
 				d.must("channel create checkout --services order,payment")
 				file := planFile(t, manualPlan)
@@ -26,7 +26,7 @@ func TestApplyIsQuiet(t *testing.T) {
 				for _, color := range sdk.Colors {
 					d.until("deploy to " + color.String() + " by hand")
 					d.until("r1 is waiting")
-					d.upgrade(color, "v2")
+					d.Upgrade(color, "v2")
 					d.must("promote checkout --note ready")
 					if color == sdk.Blue {
 						<-time.After(10 * time.Minute)

@@ -13,7 +13,7 @@ import (
 )
 
 func TestWaitUsage(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		d.fails("wait", exitUsage, "CHANNEL is missing")
 		d.fails("wait --drained --color blue", exitUsage, "CHANNEL is missing")
 		d.fails("wait --drained --channel checkout", exitUsage, "--drained and a colour")
@@ -30,11 +30,11 @@ func TestWaitUsage(t *testing.T) {
 // wait prints JSON for pipelines: the certificate, or the processes that still have work.
 func TestWaitForPipelines(t *testing.T) {
 	const line = "wait --drained --channel checkout --color blue --timeout 30s -o json"
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")
-		d.clients["boot4"].Activity().Counter("checkout").Begin(sdk.Blue)
+		d.Clients["boot4"].Activity().Counter("checkout").Begin(sdk.Blue)
 		d.must("share checkout 0:1")
 		<-time.After(time.Minute)
 		code, stdout, stderr := d.run(line)
@@ -52,7 +52,7 @@ func TestWaitForPipelines(t *testing.T) {
 		if n := len(regexp.MustCompile(`(?m)^checkout: \d+s of 30s: blue is full: .*busy`).FindAllString(stderr, -1)); n < 25 {
 			t.Errorf("%d lines of progress in 30 s:\n%s", n, stderr)
 		}
-		d.clients["boot4"].Activity().Counter("checkout").End(sdk.Blue)
+		d.Clients["boot4"].Activity().Counter("checkout").End(sdk.Blue)
 		d.must("close checkout blue")
 		var cert store.Certificate
 		if err := json.Unmarshal([]byte(d.must(line)), &cert); err != nil || !cert.Drained || len(cert.Roster) != 5 {
@@ -64,7 +64,7 @@ func TestWaitForPipelines(t *testing.T) {
 // If a process vanishes between two commands, it blocks the next one until an operator declares it
 // dead.
 func TestAgentDead(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		if got := d.must("agent list checkout"); !strings.Contains(got, "no release") {
@@ -95,7 +95,7 @@ func TestAgentDead(t *testing.T) {
 // If the output of --replicas-hook does not list the host of a missing process, the process counts
 // as dead.
 func TestHookListsLiveHosts(t *testing.T) {
-	atDesk(t, func(t *testing.T, d *testCLI) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.must("channel create checkout --services order,payment")
 		d.must("activate checkout")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
@@ -55,11 +55,6 @@ func withCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 			t.Fatal(err)
 		}
 		f(t, w)
-		for _, g := range w.live {
-			if err := g.client.Shutdown(context.Background()); err != nil {
-				t.Error(err)
-			}
-		}
 	})
 }
 
@@ -69,11 +64,7 @@ func (w *testCluster) operator(name string, opts ...store.Option) *Lines {
 
 func (w *testCluster) start(boot string) *gateway {
 	w.t.Helper()
-	client, err := sdk.NewClient(sdk.Identity{Service: "submit", Host: "h-" + boot, PID: 7, Boot: boot}, lagging{w.memory, w.lag},
-		sdk.WithReporter(w.memory.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	client := sdktest.NewClient(w.t, sdk.Identity{Service: "submit", Host: "h-" + boot, PID: 7, Boot: boot}, lagging{w.memory, w.lag}, sdk.WithReporter(w.memory.Reporter()))
 	g := &gateway{line.Follow(client, "spark"), client, boot}
 	w.live[boot] = g
 	return g
@@ -103,9 +94,7 @@ func (w *testCluster) note(o line.Holder) {
 
 func (w *testCluster) stop(g *gateway) {
 	w.t.Helper()
-	if err := g.client.Shutdown(context.Background()); err != nil {
-		w.t.Error(err)
-	}
+	sdktest.Shutdown(w.t, g.client)
 	delete(w.live, g.boot)
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/metertest"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -34,10 +34,11 @@ balance: {steps: [25]}
 
 // fakeBackend is a backend in memory with processes. It counts the reads of reports.
 type fakeBackend struct {
+	*sdktest.Cluster
+
 	*store.Memory
-	t       *testing.T
-	clients map[string]*sdk.Client
-	reads   atomic.Int32
+	t     *testing.T
+	reads atomic.Int32
 }
 
 func (w *fakeBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
@@ -49,19 +50,15 @@ func (w *fakeBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 func withCluster(t *testing.T, f func(t *testing.T, w *fakeBackend)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &fakeBackend{Memory: store.NewMemory(), t: t, clients: map[string]*sdk.Client{}}
+		w := &fakeBackend{Memory: store.NewMemory(), t: t}
+		w.Cluster = sdktest.NewCluster(t, w.Memory)
 		for _, name := range []string{"order/blue", "order/green", "payment/blue", "payment/green", "gateway/"} {
 			service, color, _ := strings.Cut(name, "/")
 			id := sdk.Identity{Service: service, Host: "h", PID: 1, Boot: name, Start: time.Now()}
 			if color != "" {
 				id.Color, _ = sdk.ParseColor(color)
 			}
-			c, err := sdk.NewClient(id, w.Memory, sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""), sdk.WithReporter(w.Reporter()))
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer func() { _ = c.Shutdown(context.Background()) }()
-			w.clients[name] = c
+			w.Start(id)
 		}
 		if _, err := store.New(w).Create(t.Context(), "checkout", []string{"order", "payment"}); err != nil {
 			t.Fatal(err)
@@ -123,7 +120,7 @@ func TestRelease(t *testing.T) {
 			over <- err
 		}()
 		time.Sleep(10 * time.Minute)
-		order := w.clients["order/green"].Activity().Counter("checkout")
+		order := w.Clients["order/green"].Activity().Counter("checkout")
 		order.Begin(sdk.Green)
 		time.Sleep(10 * time.Minute)
 		text := scrape(t, e)
@@ -158,7 +155,7 @@ func TestCertificate(t *testing.T) {
 		e := w.exporter()
 		want(t, scrape(t, e), `certificate_revoked{channel="checkout",color="blue"} 0`, `channel_stage{channel="checkout",color="blue",stage="out"} 1`,
 			`certificate_forced{channel="checkout",color="blue"} 0`)
-		count := w.clients["payment/blue"].Activity().Counter("checkout")
+		count := w.Clients["payment/blue"].Activity().Counter("checkout")
 		count.Begin(sdk.Blue)
 		time.Sleep(time.Minute)
 		want(t, scrape(t, e), `certificate_revoked{channel="checkout",color="blue"} 1`, `channel_requests_in_flight{channel="checkout",color="blue"} 1`,
@@ -177,8 +174,8 @@ func (s spark) Lines() []sdk.LineReport { return []sdk.LineReport{sdk.LineReport
 func TestLines(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *fakeBackend) {
 		units := []sdk.Units{{Set: "3.4.2", Count: 2}, {Set: "3.5.1", Count: 1}}
-		w.clients["order/blue"].AddPart("line spark", spark{Line: "spark", Revision: 7, Open: units})
-		w.clients["order/green"].AddPart("line spark", spark{Line: "spark", Revision: 7, Open: units[:1], Problem: "no notes"})
+		w.Clients["order/blue"].AddPart("line spark", spark{Line: "spark", Revision: 7, Open: units})
+		w.Clients["order/green"].AddPart("line spark", spark{Line: "spark", Revision: 7, Open: units[:1], Problem: "no notes"})
 		time.Sleep(time.Minute)
 		want(t, scrape(t, w.exporter()), `line_processes{line="spark",service="order"} 2`, `line_processes_with_problems{line="spark",service="order"} 1`,
 			`line_units{line="spark",set="3.4.2"} 4`, `line_units{line="spark",set="3.5.1"} 1`)

@@ -48,13 +48,6 @@ func (b *batcher) Deploy(_ context.Context, d Deployment) error {
 func TestBatches(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *testCluster) {
 		b := &batcher{testCluster: w, boots: map[string]*sdk.Client{}}
-		defer func() {
-			for _, c := range b.boots {
-				if err := c.Shutdown(context.Background()); err != nil {
-					t.Error(err)
-				}
-			}
-		}()
 		for key, c := range w.clients {
 			if id := c.Identity(); id.Color != sdk.Neutral {
 				b.boots[id.Boot] = c

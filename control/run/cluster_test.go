@@ -3,7 +3,6 @@ package run
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -95,13 +95,6 @@ func inCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 		}
 		<-time.After(time.Minute)
 		w.backend.docs = nil
-		defer func() {
-			for _, c := range w.clients {
-				if err := c.Shutdown(context.Background()); err != nil {
-					t.Error(err)
-				}
-			}
-		}()
 		f(t, w)
 	})
 }
@@ -121,11 +114,7 @@ func (w *testCluster) runner(opts ...Option) *Runner {
 func (w *testCluster) start(service string, c sdk.Color, version string) {
 	w.boots++
 	id := sdk.Identity{Service: service, Color: c, Version: version, Host: "h", PID: w.boots, Boot: fmt.Sprint("b", w.boots), Start: time.Now()}
-	client, err := sdk.NewClient(id, w.backend.Memory, sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""),
-		sdk.WithReporter(w.backend.Reporter()))
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	client := sdktest.NewClient(w.t, id, w.backend.Memory, sdk.WithReporter(w.backend.Reporter()))
 	if w.counts {
 		client.AddPart(gate.LogsPart, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
 	}

@@ -97,7 +97,7 @@ func TestAbortHardWithoutProof(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		w.store = New(w.memory, WithAuthor("bob@desk")) // without any earlier report
-		for boot, c := range w.clients {
+		for boot, c := range w.Clients {
 			if c.Identity().Color == sdk.Green {
 				w.memory.RemoveAgent(boot)
 			}

@@ -33,7 +33,7 @@ func (w *testCluster) next(n Restart) (*Batch, error) {
 func (w *testCluster) deploy(b *Batch, version string) {
 	w.t.Helper()
 	for _, p := range b.Processes {
-		w.stop(p.Boot)
+		w.Stop(p.Boot)
 		w.start(p.Service, sdk.Blue, version)
 	}
 	<-time.After(time.Minute) // they have reported
@@ -98,7 +98,7 @@ func TestNoBatch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.stop(first.Processes[0].Boot)
+		w.Stop(first.Processes[0].Boot)
 		n.After = first
 		_, err = w.next(n)
 		_ = mustFail[*WaitError](t, err, "order/blue short 3 of 4 processes")
@@ -130,7 +130,7 @@ func TestNoBatch(t *testing.T) {
 		if b, err = w.next(n); err != nil || len(b.Processes) != 1 {
 			t.Fatalf("the last one, after another certificate: %+v, %v", b, err)
 		}
-		for boot := range w.clients {
+		for boot := range w.Clients {
 			if strings.HasPrefix(boot, "order-blue") {
 				w.counter(boot).Begin(sdk.Blue)
 				defer w.counter(boot).End(sdk.Blue)

@@ -20,7 +20,7 @@ func TestRevocation(t *testing.T) {
 		watched := make(chan error)
 		go func() { watched <- w.store.Watch(w.ctx, "checkout", sdk.Blue) }()
 		<-time.After(time.Minute)
-		for boot, c := range w.clients {
+		for boot, c := range w.Clients {
 			if id := c.Identity(); id.Service == "payment" && id.Color == sdk.Blue {
 				w.counter(boot).Begin(sdk.Blue)
 				w.counter(boot).End(sdk.Blue)

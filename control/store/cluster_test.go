@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,35 +11,33 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // testCluster is a cluster in one process with a fake clock. It has real clients and a backend in
 // memory.
 type testCluster struct {
-	t       *testing.T
-	ctx     context.Context
-	memory  *Memory
-	store   *Store
-	mu      sync.Mutex // guards events: controllers may run at the same time
-	events  []Event
-	clients map[string]*sdk.Client // by boot id
-	boots   int
-	cut     map[string]*atomic.Bool // by boot id: the process has lost its connection to the backend
-	skew    func(boot string) time.Duration
+	*sdktest.Cluster
+
+	t      *testing.T
+	ctx    context.Context
+	memory *Memory
+	store  *Store
+	mu     sync.Mutex // guards events: controllers may run at the same time
+	events []Event
+	boots  int
+	cut    map[string]*atomic.Bool // by boot id: the process has lost its connection to the backend
+	skew   func(boot string) time.Duration
 }
 
 // withCluster runs f in a synctest bubble.
 func withCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &testCluster{t: t, ctx: t.Context(), memory: NewMemory(), clients: map[string]*sdk.Client{}, cut: map[string]*atomic.Bool{}}
+		w := &testCluster{t: t, ctx: t.Context(), memory: NewMemory(), cut: map[string]*atomic.Bool{}}
+		w.Cluster = sdktest.NewCluster(t, w.memory)
 		w.store = New(w.memory, WithAuthor("ann@desk"), WithObserver(w.record))
-		defer func() {
-			for boot := range w.clients {
-				w.stop(boot)
-			}
-		}()
 		f(t, w)
 	})
 }
@@ -56,8 +53,8 @@ func (w *testCluster) start(service string, color sdk.Color, version string) str
 // restart restarts a process on the same host.
 func (w *testCluster) restart(boot string) {
 	w.t.Helper()
-	id := w.clients[boot].Identity()
-	w.stop(boot)
+	id := w.Clients[boot].Identity()
+	w.Stop(boot)
 	<-time.After(time.Second)
 	w.run(sdk.Identity{Service: id.Service, Color: id.Color, Version: id.Version, Host: id.Host, Boot: boot + "-again"})
 }
@@ -71,12 +68,7 @@ func (w *testCluster) run(id sdk.Identity) {
 		skew = w.skew(id.Boot)
 	}
 	w.cut[id.Boot] = &atomic.Bool{}
-	c, err := sdk.NewClient(id, w.memory, sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""),
-		sdk.WithReporter(cuttable{w.memory.Reporter(), w.cut[id.Boot], skew}))
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	w.clients[id.Boot] = c
+	w.Start(id, sdk.WithReporter(cuttable{w.memory.Reporter(), w.cut[id.Boot], skew}))
 }
 
 // cuttable is a reporter that drops all reports while cut is set. It adds skew to the time of each
@@ -99,14 +91,6 @@ func (c cuttable) Report(ctx context.Context, r sdk.Report) error {
 func (w *testCluster) lose(boot string) {
 	w.cut[boot].Store(true)
 	w.memory.RemoveAgent(boot)
-}
-
-func (w *testCluster) stop(boot string) {
-	w.t.Helper()
-	if err := w.clients[boot].Shutdown(context.Background()); err != nil {
-		w.t.Error(err)
-	}
-	delete(w.clients, boot)
 }
 
 // shop starts a gateway and two services with one process per colour, and creates the channel.
@@ -178,7 +162,7 @@ func (w *testCluster) log() string {
 }
 
 func (w *testCluster) counter(boot string) *sdk.Counter {
-	return w.clients[boot].Activity().Counter("checkout")
+	return w.Clients[boot].Activity().Counter("checkout")
 }
 
 // later runs f after d.

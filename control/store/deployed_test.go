@@ -25,7 +25,7 @@ func TestWaitDeployed(t *testing.T) {
 		}
 		_ = mustFail[*WaitError](t, wait(Deployment{Version: "v2"}), "order/blue", `outdated is "v1", not "v2"`)
 		_ = mustFail[*WaitError](t, wait(Deployment{Version: "v1", Services: []string{"order"}}), "order/blue", "has not been restarted yet")
-		for boot, c := range w.clients {
+		for boot, c := range w.Clients {
 			if c.Identity().Color == sdk.Blue {
 				w.lose(boot)
 			}
@@ -84,7 +84,7 @@ func TestDeployedWithFewerProcesses(t *testing.T) {
 			_, err := s.WaitDeployed(w.ctx, "checkout", sdk.Blue, Deployment{Services: []string{"order"}})
 			return err
 		}
-		for boot, c := range w.clients {
+		for boot, c := range w.Clients {
 			if id := c.Identity(); id.Color == sdk.Blue && id.Service == "order" {
 				w.lose(boot)
 			}
@@ -97,7 +97,7 @@ func TestDeployedWithFewerProcesses(t *testing.T) {
 		if _, err := s.Abort(w.ctx, "checkout", sdk.Blue, false); err != nil {
 			t.Fatal(err)
 		}
-		w.stop(first)
+		w.Stop(first)
 		w.start("order", sdk.Blue, "v3")
 		_ = mustFail[*WaitError](t, wait(s), half)
 		if err := wait(s.With(WithReplicas(map[string]int{"order/blue": 1}))); err != nil {

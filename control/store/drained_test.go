@@ -40,7 +40,7 @@ func (j *jobs) set(f func(*jobs)) {
 
 // jobsOf adds a job to a process of the service and colour.
 func (w *testCluster) jobsOf(service string, color sdk.Color) *jobs {
-	for _, c := range w.clients {
+	for _, c := range w.Clients {
 		if id := c.Identity(); id.Service == service && id.Color == color {
 			j := &jobs{client: c}
 			c.AddPart(sdk.KindJob, j)
@@ -99,7 +99,7 @@ func TestJobsAreCertified(t *testing.T) {
 func TestSilentJobsBlock(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
-		for _, c := range w.clients {
+		for _, c := range w.Clients {
 			if id := c.Identity(); id.Service == "order" && id.Color == sdk.Blue {
 				c.AddPart(sdk.KindJob, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
 			}
@@ -136,11 +136,9 @@ func TestClockSkew(t *testing.T) {
 				if _, err := w.another().Certificate(w.ctx, "checkout", sdk.Blue); err != nil {
 					t.Error(err)
 				}
-				for boot, c := range w.clients {
-					if id := c.Identity(); id.Color == sdk.Blue {
-						w.stop(boot)
-						w.start(id.Service, sdk.Blue, "v2")
-					}
+				for _, id := range w.OfColor(sdk.Blue) {
+					w.Stop(id.Boot)
+					w.start(id.Service, sdk.Blue, "v2")
 				}
 				began = time.Now()
 				if _, err := w.store.WaitDeployed(w.ctx, "checkout", sdk.Blue, Deployment{Version: "v2", Warm: time.Minute}); err != nil {
@@ -163,7 +161,7 @@ func TestCutWhileServing(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
 		var boot string
-		for b, c := range w.clients {
+		for b, c := range w.Clients {
 			if id := c.Identity(); id.Service == "order" && id.Color == sdk.Blue {
 				boot = b
 			}
@@ -211,7 +209,7 @@ func TestUnreportedInstancesBlock(t *testing.T) {
 func TestWrongRegistryBlocks(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.shop()
-		for _, c := range w.clients {
+		for _, c := range w.Clients {
 			c.AddPart("provider", sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
 		}
 		<-time.After(time.Minute) // all have reported the adapter
@@ -317,7 +315,7 @@ func TestWaitDrainedMeasures(t *testing.T) {
 func TestWaitDrainedNames(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.active()
-		for _, c := range w.clients {
+		for _, c := range w.Clients {
 			if c.Identity().Service == "gateway" {
 				c.Activity().Counter("checkout").Begin(sdk.Blue)
 				defer c.Activity().Counter("checkout").End(sdk.Blue)

@@ -12,7 +12,7 @@ import (
 func TestFinishWaitsForItsOwnChannel(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.active()
-		w.clients[gateway].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []string {
+		w.Clients[gateway].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []string {
 			if ch.Name == "a" {
 				return []string{"a/blue"}
 			}

@@ -16,7 +16,7 @@ func TestGoodbyeBetweenCommands(t *testing.T) {
 				if lost {
 					w.lose(gateway)
 				} else {
-					w.stop(gateway)
+					w.Stop(gateway)
 				}
 				next := w.another()
 				st, err := next.Status(w.ctx, "checkout")

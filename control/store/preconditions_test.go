@@ -26,7 +26,7 @@ func (s *fakeObserver) sees(x sdk.Sights) {
 
 // seeing adds a seer to a process.
 func (w *testCluster) seeing(boot string, x sdk.Sights) *fakeObserver {
-	s := &fakeObserver{client: w.clients[boot]}
+	s := &fakeObserver{client: w.Clients[boot]}
 	s.observations.Store(&x)
 	s.client.AddPart("rpc", s)
 	<-time.After(time.Minute)

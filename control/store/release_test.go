@@ -28,11 +28,9 @@ func TestWholeRelease(t *testing.T) {
 				t.Fatalf("got certificate %+v, want drained %s with 5 processes", cert, color)
 			}
 			// A deployment replaces all processes of the colour on other hosts.
-			for boot := range w.clients {
-				if id := w.clients[boot].Identity(); id.Color == color {
-					w.stop(boot)
-					w.start(id.Service, color, "v2")
-				}
+			for _, id := range w.OfColor(color) {
+				w.Stop(id.Boot)
+				w.start(id.Service, color, "v2")
 			}
 			if _, err := w.store.WaitConverged(w.ctx, "checkout", 20*time.Second); err != nil {
 				t.Errorf("a deployed process is missed: %v", err)
@@ -228,7 +226,7 @@ func TestCloseIsBlocked(t *testing.T) {
 			w.later(2*time.Second, func() { w.lose(gateway) })
 		}, []string{"gateway/neutral", "missing"}},
 		{"by who is blind", func(w *testCluster, gateway string) {
-			w.clients[gateway].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []string {
+			w.Clients[gateway].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []string {
 				if ch.Share.Blue == 0 {
 					return []string{"payment/blue"}
 				}

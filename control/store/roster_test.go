@@ -108,11 +108,9 @@ func TestRosterForgetsCleanShutdowns(t *testing.T) {
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
 			t.Fatal(err)
 		}
-		for boot, c := range w.clients {
-			if id := c.Identity(); id.Color == sdk.Blue {
-				w.stop(boot)
-				w.start(id.Service, sdk.Blue, "v2")
-			}
+		for _, id := range w.OfColor(sdk.Blue) {
+			w.Stop(id.Boot)
+			w.start(id.Service, sdk.Blue, "v2")
 		}
 		w.restart(gateway)
 		<-time.After(time.Minute) // it has reported
@@ -208,12 +206,10 @@ func TestRosterWrites(t *testing.T) {
 		must(s.Activate(w.ctx, "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}))
 		for _, color := range []sdk.Color{sdk.Blue, sdk.Green} {
 			must(s.Close(w.ctx, "checkout", color))
-			for boot, c := range w.clients {
-				if id := c.Identity(); id.Color == color {
-					w.stop(boot)
-					<-time.After(2 * time.Second) // as in a rolling deployment
-					w.start(id.Service, color, "v2")
-				}
+			for _, id := range w.OfColor(color) {
+				w.Stop(id.Boot)
+				<-time.After(2 * time.Second) // as in a rolling deployment
+				w.start(id.Service, color, "v2")
 			}
 			must(s.WaitDeployed(w.ctx, "checkout", color, Deployment{Version: "v2", Warm: time.Minute}))
 			must(s.Open(w.ctx, "checkout", color))

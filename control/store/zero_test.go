@@ -98,7 +98,7 @@ func TestRenewed(t *testing.T) {
 		}
 		abort := func() error { _, err := w.store.Abort(w.ctx, "checkout", sdk.Blue, false); return err }
 		restart := func() error {
-			for boot, c := range maps.Clone(w.clients) {
+			for boot, c := range maps.Clone(w.Clients) {
 				if c.Identity().Color == sdk.Green {
 					w.restart(boot)
 				}

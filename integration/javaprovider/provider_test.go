@@ -25,7 +25,7 @@ const fewCalls = 30
 // TestJavaServiceInARelease tests a Java service that is neutral, and then the same service with
 // registry/guard. It is a single test, because each start of a Java process takes seconds.
 func TestJavaServiceInARelease(t *testing.T) {
-	s := newStage(t)
+	s := newTestCluster(t)
 	began := time.Now()
 	s.eachReachesBoth(t, "before")
 	s.registersAs(t)
@@ -37,7 +37,7 @@ func TestJavaServiceInARelease(t *testing.T) {
 
 // registersAs checks that the provider's parameters are metadata of its instance in interface mode,
 // and missing in application mode.
-func (s *stage) registersAs(t *testing.T) {
+func (s *testCluster) registersAs(t *testing.T) {
 	t.Helper()
 	for name, want := range map[string]map[int]string{byIface: {bluePort: "blue", greenPort: "green"}, stock: {bluePort: "", greenPort: ""}} {
 		list, err := s.server.AdminList(t.Context(), group, name)
@@ -54,7 +54,7 @@ func (s *stage) registersAs(t *testing.T) {
 
 // notDeclared checks that an active channel cannot contain the service. The error must name its
 // instances and the callers that see them.
-func (s *stage) notDeclared(t *testing.T) {
+func (s *testCluster) notDeclared(t *testing.T) {
 	eventually.True(t, "the callers report both instances", func() bool {
 		for _, c := range s.callers {
 			if c.sdk != nil && len(c.sdk.State().Uncoloured) != 2 {
@@ -81,7 +81,7 @@ func (s *stage) notDeclared(t *testing.T) {
 // declaredNeutral releases with --allow-neutral and without a minimum number of processes for the
 // Java service. The release must work through order. The Java service serves both colours all the
 // time.
-func (s *stage) declaredNeutral(t *testing.T) {
+func (s *testCluster) declaredNeutral(t *testing.T) {
 	control := s.store.With(store.WithNeutral(true), store.WithReplicas(map[string]int{stock: 0}))
 	s.must(t)(control.Activate(t.Context(), channel, sdk.Release{ID: "r1", Stable: sdk.Green}))
 	if !s.said("warning", stock+"/neutral", "uncoloured") {
@@ -94,7 +94,7 @@ func (s *stage) declaredNeutral(t *testing.T) {
 }
 
 // guarded checks that both colours follow the rules for all kinds of callers.
-func (s *stage) guarded(t *testing.T) {
+func (s *testCluster) guarded(t *testing.T) {
 	g := s.guard(t)
 	eventually.True(t, "the guard has coloured both names", func() bool {
 		return s.all(t, func(i instance) bool { return i.Metadata["bg.color"] != "" })
@@ -141,7 +141,7 @@ func (s *stage) guarded(t *testing.T) {
 }
 
 // drain closes blue and checks that the certificate reports it as drained.
-func (s *stage) drain(t *testing.T, control *store.Store) {
+func (s *testCluster) drain(t *testing.T, control *store.Store) {
 	t.Helper()
 	certificate, err := control.Close(t.Context(), channel, sdk.Blue)
 	if err != nil || !certificate.Drained {
@@ -150,7 +150,7 @@ func (s *stage) drain(t *testing.T, control *store.Store) {
 }
 
 // back opens blue and ends the release.
-func (s *stage) back(t *testing.T, control *store.Store) {
+func (s *testCluster) back(t *testing.T, control *store.Store) {
 	t.Helper()
 	s.must(t)(control.Open(t.Context(), channel, sdk.Blue))
 	s.must(t)(control.Share(t.Context(), channel, sdk.Both(1)))
@@ -158,7 +158,7 @@ func (s *stage) back(t *testing.T, control *store.Store) {
 	s.must(t)(control.Finish(t.Context(), channel))
 }
 
-func (s *stage) must(t *testing.T) func(_ any, err error) {
+func (s *testCluster) must(t *testing.T) func(_ any, err error) {
 	return func(_ any, err error) {
 		t.Helper()
 		if err != nil {
@@ -168,7 +168,7 @@ func (s *stage) must(t *testing.T) func(_ any, err error) {
 }
 
 // eachReachesBoth waits until every caller has received answers from both colours.
-func (s *stage) eachReachesBoth(t *testing.T, when string) {
+func (s *testCluster) eachReachesBoth(t *testing.T, when string) {
 	t.Helper()
 	for _, c := range s.callers {
 		eventually.True(t, c.name+" reaches both, "+when, func() bool {
@@ -180,7 +180,7 @@ func (s *stage) eachReachesBoth(t *testing.T, when string) {
 
 // overOrder makes calls to order, which calls the Java service. It checks which colours of the two
 // services answer.
-func (s *stage) overOrder(t *testing.T, wantOrder, wantStock sdk.PerColor[bool]) {
+func (s *testCluster) overOrder(t *testing.T, wantOrder, wantStock sdk.PerColor[bool]) {
 	t.Helper()
 	for _, c := range s.callers {
 		if c.sdk == nil {
@@ -215,7 +215,7 @@ func near(n int, p float64) bool {
 
 // release stops the control of the Java service and checks that its registrations contain no
 // changes by registry/guard any more.
-func (s *stage) release(t *testing.T) {
+func (s *testCluster) release(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()

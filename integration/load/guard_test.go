@@ -2,7 +2,6 @@ package load_test
 
 import (
 	"context"
-	"log/slog"
 	"net/http"
 	"os/exec"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
@@ -186,10 +186,7 @@ func (f *processGroup) release(api *guard.Admin) {
 func (f *processGroup) guard(api *guard.Admin) (guards []*guard.Guard) {
 	f.t.Helper()
 	for _, color := range sdk.Colors {
-		c, err := sdk.NewClient(sdk.Identity{Service: guarded, Color: color}, f.rules, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-		if err != nil {
-			f.t.Fatal(err)
-		}
+		c := sdktest.NewClient(f.t, sdk.Identity{Service: guarded, Color: color}, f.rules)
 		g := guard.Start(c, api, guard.Config{
 			Poll: 200 * time.Millisecond, Jitter: func(time.Duration) time.Duration { return 0 },
 			ColorOf: func(i guard.Instance) sdk.Color {

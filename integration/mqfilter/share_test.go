@@ -3,7 +3,6 @@ package mqfilter_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"sync"
 	"testing"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -111,8 +111,7 @@ func testShare(t *testing.T, s *rocketmq.Server) {
 
 func newClient(t *testing.T, source sdk.Source, id sdk.Identity) *sdk.Client {
 	t.Helper()
-	c, err := sdk.NewClient(id, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	do(t, err)
+	c := sdktest.NewClient(t, id, source)
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		defer cancel()

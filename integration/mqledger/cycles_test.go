@@ -17,6 +17,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -116,9 +117,7 @@ func cycleMembers(t *testing.T, names []string, name string, queueLock bool) {
 	do(t, admin.EnsureGroup(t.Context(), name))
 	source, err := sdk.NewMemorySource()
 	do(t, err)
-	client, err := sdk.NewClient(sdk.Identity{Service: service}, source, sdk.WithLastGoodFile(""))
-	do(t, err)
-	t.Cleanup(func() { do(t, client.Shutdown(context.Background())) })
+	client := sdktest.NewClient(t, sdk.Identity{Service: service}, source)
 	messages, book := rmq.New(tracing.New(client)), &turns{by: map[string][]turn{}, handled: map[int]int{}, leaving: map[int]time.Time{}}
 	driver := func(member func() int) *rmq.Driver {
 		d, err := messages.Driver(rmq.Config{

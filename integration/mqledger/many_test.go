@@ -3,7 +3,6 @@ package mqledger_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"testing"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
@@ -74,10 +74,7 @@ func testMany(t *testing.T, names []string) {
 // startProcess starts a process with several subscribers.
 func startProcess(t *testing.T, names []string, rules *store.Memory, id sdk.Identity, handle rmq.Handler, subs ...mq.Subscription) {
 	t.Helper()
-	c, err := sdk.NewClient(id, rules, sdk.WithLastGoodFile(""), sdk.WithReporter(rules.Reporter()), sdk.WithJitter(soon),
-		sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	do(t, err)
-	t.Cleanup(func() { do(t, c.Shutdown(context.Background())) })
+	c := sdktest.NewClient(t, id, rules, sdk.WithReporter(rules.Reporter()), sdk.WithJitter(soon))
 	history := mq.Follow(c)
 	messages := rmq.New(tracing.New(c), rmq.WithHistory(history.History))
 	for _, sub := range subs {

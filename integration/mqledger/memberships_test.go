@@ -2,7 +2,6 @@ package mqledger_test
 
 import (
 	"context"
-	"log/slog"
 	"testing"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/integration/mqledger"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -31,9 +31,7 @@ func testMemberships(t *testing.T, names []string) {
 	history := open(t, members)
 	source, err := sdk.NewMemorySource()
 	do(t, err)
-	c, err := sdk.NewClient(sdk.Identity{Service: service}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	do(t, err)
-	t.Cleanup(func() { do(t, c.Shutdown(context.Background())) })
+	c := sdktest.NewClient(t, sdk.Identity{Service: service}, source)
 	messages, p := rmq.New(tracing.New(c)), startProducer(t, names, "memberships")
 	report, err := mqledger.Run(t.Context(), mqledger.Config{
 		Nodes: 2, Groups: groups, Producers: 4, Messages: 2000, Pause: 5 * time.Millisecond, Churn: 300 * time.Millisecond,

@@ -3,7 +3,6 @@ package mqledger_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/mqledger"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -52,10 +52,7 @@ func even(r *sdk.Rules) bool {
 
 func newLoad(t *testing.T, names string, rules *store.Memory, ledger *mqledger.Ledger, pause time.Duration) *load {
 	t.Helper()
-	c, err := sdk.NewClient(sdk.Identity{Service: "web"}, rules,
-		sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithReporter(rules.Reporter()), sdk.WithJitter(soon))
-	do(t, err)
-	t.Cleanup(func() { do(t, c.Shutdown(context.Background())) })
+	c := sdktest.NewClient(t, sdk.Identity{Service: "web"}, rules, sdk.WithReporter(rules.Reporter()), sdk.WithJitter(soon))
 	l := &load{names: names, ledger: ledger, client: c, history: mq.Follow(c), pause: pause}
 	l.rmq = rmq.New(tracing.New(c), rmq.WithHistory(l.history.History))
 	do(t, l.history.Loaded(t.Context()))

@@ -3,7 +3,6 @@ package mqledger_test
 import (
 	"context"
 	"encoding/json"
-	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -115,9 +115,7 @@ func failOnce(t *testing.T, names []string, sub mq.Subscription, queueLock bool,
 	t.Helper()
 	source, err := sdk.NewMemorySource()
 	do(t, err)
-	client, err := sdk.NewClient(sdk.Identity{Service: service, Color: sdk.Blue}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	do(t, err)
-	defer func() { _ = client.Shutdown(context.Background()) }()
+	client := sdktest.NewClient(t, sdk.Identity{Service: service, Color: sdk.Blue}, source)
 	d, err := rmq.New(tracing.New(client)).Driver(rmq.Config{Group: sub.Group, NameServers: names, QueueLock: queueLock})
 	do(t, err)
 	defer d.Close()

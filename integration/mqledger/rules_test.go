@@ -2,7 +2,6 @@ package mqledger_test
 
 import (
 	"context"
-	"log/slog"
 	"sync"
 	"testing"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/integration/mqledger"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -92,14 +92,14 @@ type contest struct {
 	names   []string
 	sub     mq.Subscription
 	rule    rule
-	parties [3]party // two consumers and one producer
+	parties [3]lateProcess // two consumers and one producer
 
 	mu        sync.Mutex
 	handovers []time.Time
 }
 
-// party is a process. Each party learns of a migration later than the previous one.
-type party struct {
+// lateProcess is a process. Each lateProcess learns of a migration later than the previous one.
+type lateProcess struct {
 	source  *sdk.MemorySource
 	history *mq.Follower
 	rmq     *rmq.Messages
@@ -119,10 +119,8 @@ func newContest(t *testing.T, names []string, name string, r rule) *contest {
 	for i := range c.parties {
 		source, err := sdk.NewMemorySource()
 		do(t, err)
-		of, err := sdk.NewClient(sdk.Identity{Service: service}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-		do(t, err)
-		t.Cleanup(func() { do(t, of.Shutdown(context.Background())) })
-		c.parties[i] = party{source, mq.Follow(of), rmq.New(tracing.New(of))}
+		of := sdktest.NewClient(t, sdk.Identity{Service: service}, source)
+		c.parties[i] = lateProcess{source, mq.Follow(of), rmq.New(tracing.New(of))}
 		do(t, c.parties[i].history.Loaded(t.Context()))
 	}
 	return c

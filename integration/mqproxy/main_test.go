@@ -1,7 +1,6 @@
 package mqproxy_test
 
 import (
-	"context"
 	"hash/fnv"
 	"log/slog"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -77,10 +77,7 @@ func startProducer(t *testing.T, s *rocketmq.Server, topic string) golang.Produc
 func newClient(t *testing.T, id sdk.Identity, source sdk.Source) *sdk.Client {
 	t.Helper()
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})).With("color", id.Color)
-	c, err := sdk.NewClient(id, source, sdk.WithLastGoodFile(""), sdk.WithLogger(log))
-	do(t, err)
-	t.Cleanup(func() { do(t, c.Shutdown(context.Background())) })
-	return c
+	return sdktest.NewClient(t, id, source, sdk.WithLogger(log))
 }
 
 func hash(key string) uint32 {

@@ -34,7 +34,7 @@ const (
 //	  seconds before it left the registry, because its weight is already 0
 //	pushes with the colour between certificate and opening: none
 func TestReleaseAsCallersWithoutTheSDKSeeIt(t *testing.T) {
-	s := newStage(t)
+	s := newTestCluster(t)
 	if err := s.java.Load(2, 5*time.Millisecond); err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestReleaseAsCallersWithoutTheSDKSeeIt(t *testing.T) {
 // deviation is too large, it measures once more with four times as many calls and the same limit. A
 // wrong share then deviates even more, while a correct share fails both times only once in a
 // million runs.
-func (s *stage) follows(t *testing.T, share sdk.PerColor[int]) {
+func (s *testCluster) follows(t *testing.T, share sdk.PerColor[int]) {
 	s.share(t, share)
 	want := float64(share.Blue) / float64(share.Blue+share.Green)
 	accepted := func(n int) bool {
@@ -85,7 +85,7 @@ func deviation(k, n int, p float64) float64 {
 	return d * d / (float64(n) * p * (1 - p))
 }
 
-func (s *stage) small(t *testing.T) {
+func (s *testCluster) small(t *testing.T) {
 	s.share(t, sdk.PerColor[int]{Blue: 1, Green: 99})
 	eventually.True(t, "the Java caller follows", func() bool { return float64(s.call(t, sample/2)) <= smallSide*sample/2 })
 	blue := s.call(t, sample)
@@ -96,7 +96,7 @@ func (s *stage) small(t *testing.T) {
 }
 
 // drain closes blue and waits until all callers must have followed.
-func (s *stage) drain(t *testing.T) {
+func (s *testCluster) drain(t *testing.T) {
 	began := time.Now()
 	certificate, err := s.store.Close(t.Context(), channel, sdk.Blue)
 	if err != nil {
@@ -116,7 +116,7 @@ func (s *stage) drain(t *testing.T) {
 
 // lastInTime waits until all callers must have followed the share of 0 for blue. It returns the
 // time of the last call to this version of blue.
-func (s *stage) lastInTime(t *testing.T, version string) time.Time {
+func (s *testCluster) lastInTime(t *testing.T, version string) time.Time {
 	t.Helper()
 	zero, out := s.since()
 	<-time.After(time.Until(out.Add(jitter + follow)))
@@ -126,14 +126,14 @@ func (s *stage) lastInTime(t *testing.T, version string) time.Time {
 }
 
 // awaitHidden waits until no subscriber without the SDK sees blue, and returns the time.
-func (s *stage) awaitHidden(t *testing.T) time.Time {
+func (s *testCluster) awaitHidden(t *testing.T) time.Time {
 	t.Helper()
 	eventually.True(t, "subscribers without the SDK are shown green alone", func() bool { return len(s.shown(time.Now(), time.Now())) == 0 })
 	return time.Now()
 }
 
 // restart restarts both blue processes twice. They are alternately stopped and killed.
-func (s *stage) restart(t *testing.T) {
+func (s *testCluster) restart(t *testing.T) {
 	for round := range 2 {
 		for i := range s.blue {
 			if (i+round)%2 == 0 {
@@ -161,7 +161,7 @@ func (s *stage) restart(t *testing.T) {
 }
 
 // open opens the restarted blue and gives it a share.
-func (s *stage) open(t *testing.T) {
+func (s *testCluster) open(t *testing.T) {
 	if _, err := s.store.Open(t.Context(), channel, sdk.Blue); err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +175,7 @@ func (s *stage) open(t *testing.T) {
 }
 
 // abort aborts blue.
-func (s *stage) abort(t *testing.T) {
+func (s *testCluster) abort(t *testing.T) {
 	if _, err := s.store.Abort(t.Context(), channel, sdk.Blue, false); err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ func (v view) ports(at time.Time) (ports []int) {
 
 // watchers returns the lists that the plain nacos-sdk-go subscriber and the Java subscriber have
 // received so far.
-func (s *stage) watchers() []view {
+func (s *testCluster) watchers() []view {
 	java := view{name: "Java"}
 	for _, p := range s.java.Pushes(registered, group) {
 		l := list{at: p.At()}

@@ -3,7 +3,6 @@ package secured
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -122,10 +122,7 @@ func consumes(ctx context.Context, t *testing.T, config rmq.Config, topic string
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := sdk.NewClient(sdk.Identity{Service: "shop", Color: sdk.Blue}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := sdktest.NewClient(t, sdk.Identity{Service: "shop", Color: sdk.Blue}, source)
 	t.Cleanup(func() {
 		stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), eventually.Limit)
 		defer cancel()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -62,11 +63,7 @@ func (w *testCluster) open(change ...func(*Config)) {
 	w.z.connect(w.d.tree.event)
 	w.d.start()
 	for _, c := range sdk.Colors {
-		client, err := sdk.NewClient(sdk.Identity{Service: "order", Color: c}, w.source,
-			sdk.WithReporter(w.source.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-		if err != nil {
-			w.t.Fatal(err)
-		}
+		client := sdktest.NewClient(w.t, sdk.Identity{Service: "order", Color: c}, w.source, sdk.WithReporter(w.source.Reporter()))
 		if err := w.d.Follow(client); err != nil {
 			w.t.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -334,10 +335,7 @@ func TestFollowRefuses(t *testing.T) {
 		w.publish(sdk.Full, sdk.Full)
 		defer w.close()
 		for _, id := range []sdk.Identity{{Service: "order"}, {Service: "order", Color: sdk.Blue}} {
-			client, err := sdk.NewClient(id, w.source, sdk.WithLastGoodFile(""))
-			if err != nil {
-				t.Fatal(err)
-			}
+			client := sdktest.NewClient(t, id, w.source)
 			if err := w.d.Follow(client); err == nil {
 				t.Errorf("%s: followed", id.Color)
 			}

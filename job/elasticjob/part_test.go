@@ -5,6 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -14,10 +15,7 @@ func TestFollowAfterClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestCluster(t)
 		w.close()
-		client, err := sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue}, w.source, sdk.WithLastGoodFile(""))
-		if err != nil {
-			t.Fatal(err)
-		}
+		client := sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue}, w.source)
 		if err := w.d.Follow(client); !errors.Is(err, errClosed) {
 			t.Errorf("got %v, want %v", err, errClosed)
 		}

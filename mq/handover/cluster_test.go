@@ -2,7 +2,6 @@ package handover_test
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"sync"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -174,13 +174,14 @@ func (m membership) Stats() mq.MemberStats { return mq.MemberStats{} }
 
 // testCluster has a fake clock, and real clients and runners.
 type testCluster struct {
-	t       *testing.T
-	memory  *store.Memory
-	store   *store.Store
-	brokers *brokers
-	clients map[string]*sdk.Client // by boot ID
-	events  []handover.Event
-	desk    *handover.Handover
+	*sdktest.Cluster
+
+	t        *testing.T
+	memory   *store.Memory
+	store    *store.Store
+	brokers  *brokers
+	events   []handover.Event
+	migrator *handover.Handover
 }
 
 // withCluster runs f with the channel checkout. It contains the services stock and mail, and each has a
@@ -188,9 +189,10 @@ type testCluster struct {
 func withCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &testCluster{t: t, memory: store.NewMemory(), brokers: newBrokers(), clients: map[string]*sdk.Client{}}
+		w := &testCluster{t: t, memory: store.NewMemory(), brokers: newBrokers()}
+		w.Cluster = sdktest.NewCluster(t, w.memory)
 		w.store = store.New(w.memory)
-		w.desk = handover.New(w.store, w.brokers, handover.WithObserver(func(e handover.Event) { w.events = append(w.events, e) }), handover.WithTimeout(time.Minute))
+		w.migrator = handover.New(w.store, w.brokers, handover.WithObserver(func(e handover.Event) { w.events = append(w.events, e) }), handover.WithTimeout(time.Minute))
 		if _, err := w.store.Create(t.Context(), "checkout", []string{"stock", "mail"}); err != nil {
 			t.Fatal(err)
 		}
@@ -202,11 +204,6 @@ func withCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 				w.start(service, c)
 			}
 		}
-		defer func() {
-			for boot := range w.clients {
-				w.stop(boot)
-			}
-		}()
 		f(t, w)
 	})
 }
@@ -218,20 +215,8 @@ func (w *testCluster) start(service string, color sdk.Color) {
 
 func (w *testCluster) run(id sdk.Identity) {
 	w.t.Helper()
-	client, err := sdk.NewClient(id, w.memory, sdk.WithReporter(w.memory.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	w.clients[id.Boot] = client
+	client := w.Start(id)
 	mq.Run(client, mq.Follow(client), id.Service, []string{"orders"}, driver{w.brokers, id})
-}
-
-func (w *testCluster) stop(boot string) {
-	w.t.Helper()
-	if err := w.clients[boot].Shutdown(context.Background()); err != nil {
-		w.t.Error(err)
-	}
-	delete(w.clients, boot)
 }
 
 func (w *testCluster) history() *mq.History {

@@ -22,19 +22,19 @@ func TestThereAndBack(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second) // all processes have reported
 		for round := range int64(2) {
-			got, err := w.desk.Prepare(t.Context(), checkout)
+			got, err := w.migrator.Prepare(t.Context(), checkout)
 			want(t, "prepare", got, err, handover.Prepared, handover.Prepared)
 			if o := mq.Owner(w.history(), stock, w.history().Stamp("checkout:b:1")); o.Color != sdk.Neutral {
 				t.Errorf("owner %v while it is prepared, want base", o.Color)
 			}
-			got, err = w.desk.Commit(t.Context(), checkout)
+			got, err = w.migrator.Commit(t.Context(), checkout)
 			want(t, "commit", got, err, handover.Colored, handover.Colored)
 			if h := w.history(); h.Epoch != 2*round+1 || mq.Owner(h, stock, h.Stamp("checkout:b:1")).Color != sdk.Blue {
 				t.Errorf("epoch %d, want %d, in which messages belong to their colour", h.Epoch, 2*round+1)
 			}
-			got, err = w.desk.Commit(t.Context(), checkout)
+			got, err = w.migrator.Commit(t.Context(), checkout)
 			want(t, "commit again", got, err, handover.Colored, handover.Colored)
-			got, err = w.desk.Retire(t.Context(), checkout)
+			got, err = w.migrator.Retire(t.Context(), checkout)
 			want(t, "retire", got, err, handover.Single, handover.Single)
 			if h := w.history(); h.Epoch != 2*round+2 || mq.Owner(h, stock, h.Stamp("checkout:b:1")).Color != sdk.Neutral {
 				t.Errorf("epoch %d, want %d, in which messages belong to base", h.Epoch, 2*round+2)
@@ -57,10 +57,14 @@ type refusal struct {
 }
 
 func prepare(w *testCluster) ([]handover.Status, error) {
-	return w.desk.Prepare(w.t.Context(), checkout)
+	return w.migrator.Prepare(w.t.Context(), checkout)
 }
-func commit(w *testCluster) ([]handover.Status, error) { return w.desk.Commit(w.t.Context(), checkout) }
-func retire(w *testCluster) ([]handover.Status, error) { return w.desk.Retire(w.t.Context(), checkout) }
+func commit(w *testCluster) ([]handover.Status, error) {
+	return w.migrator.Commit(w.t.Context(), checkout)
+}
+func retire(w *testCluster) ([]handover.Status, error) {
+	return w.migrator.Retire(w.t.Context(), checkout)
+}
 
 func must(w *testCluster, steps ...func(w *testCluster) ([]handover.Status, error)) {
 	w.t.Helper()
@@ -89,7 +93,7 @@ func refusals() []refusal {
 				w.brokers.set(func() { w.brokers.members["stock"] = w.brokers.members["stock"][:2] })
 			},
 		},
-		{"no green process", func(w *testCluster) { w.stop("mail-green") }, prepare, "group mail__green: no process runs it: mail has no green process", func(w *testCluster) { w.start("mail", sdk.Green) }},
+		{"no green process", func(w *testCluster) { w.Stop("mail-green") }, prepare, "group mail__green: no process runs it: mail has no green process", func(w *testCluster) { w.start("mail", sdk.Green) }},
 		{"messages to read", func(w *testCluster) {
 			must(w, prepare, commit)
 			w.brokers.set(func() { w.brokers.end += 7 })
@@ -163,16 +167,16 @@ func TestRekey(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		must(w, prepare, commit)
 		nightly := handover.Target{Channel: "nightly"}
-		if _, err := w.desk.Commit(t.Context(), nightly); !errors.Is(err, handover.ErrTarget) || !strings.Contains(err.Error(), "rekey") {
+		if _, err := w.migrator.Commit(t.Context(), nightly); !errors.Is(err, handover.ErrTarget) || !strings.Contains(err.Error(), "rekey") {
 			t.Errorf("got %v, want that it goes by another channel", err)
 		}
-		got, err := w.desk.Rekey(t.Context(), nightly)
+		got, err := w.migrator.Rekey(t.Context(), nightly)
 		want(t, "rekey", got, err, handover.Colored)
 		h := w.history()
 		if mq.Owner(h, stock, h.Stamp("nightly:g:1~checkout:b:1")).Color != sdk.Green || h.Epoch != 2 {
 			t.Errorf("epoch %d: messages do not go by nightly", h.Epoch)
 		}
-		if _, err := w.desk.Rekey(t.Context(), nightly); err != nil || w.history().Epoch != 2 {
+		if _, err := w.migrator.Rekey(t.Context(), nightly); err != nil || w.history().Epoch != 2 {
 			t.Errorf("again: %v, epoch %d, want nothing changed", err, w.history().Epoch)
 		}
 	})
@@ -189,7 +193,7 @@ func TestTargets(t *testing.T) {
 			{handover.Target{Channel: "nightly", Services: []string{"mail"}}, "nightly has no service mail, but stock"},
 			{handover.Target{Channel: "checkout", Groups: []string{"stok"}}, "no process of stock, mail consumes for a group stok"},
 		} {
-			if _, err := w.desk.Status(t.Context(), c.target); !errors.Is(err, handover.ErrTarget) || !strings.Contains(err.Error(), c.says) {
+			if _, err := w.migrator.Status(t.Context(), c.target); !errors.Is(err, handover.ErrTarget) || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("%+v: %v, want %q", c.target, err, c.says)
 			}
 		}
@@ -197,9 +201,9 @@ func TestTargets(t *testing.T) {
 			t.Errorf("got %v, want what is not prepared", err)
 		}
 		only := handover.Target{Channel: "checkout", Services: []string{"stock"}}
-		got, err := w.desk.Prepare(t.Context(), only)
+		got, err := w.migrator.Prepare(t.Context(), only)
 		want(t, "prepare stock", got, err, handover.Prepared)
-		got, err = w.desk.Status(t.Context(), checkout)
+		got, err = w.migrator.Status(t.Context(), checkout)
 		want(t, "status", got, err, handover.Single, handover.Prepared)
 		if holds := got[1].Holds; len(holds) != 0 {
 			t.Errorf("holds %v, want none", holds)

@@ -25,8 +25,8 @@ func (w *testCluster) endLane(name string) {
 	w.t.Helper()
 	for _, step := range []func() error{
 		func() error { return w.store.CloseLane(w.t.Context(), name) },
-		func() error { return w.desk.Lanes(w.t.Context()) },
-		func() error { return w.desk.EndLane(w.t.Context(), name) },
+		func() error { return w.migrator.Lanes(w.t.Context()) },
+		func() error { return w.migrator.EndLane(w.t.Context(), name) },
 		func() error { return w.store.RemoveLane(w.t.Context(), name) },
 	} {
 		if err := step(); err != nil {
@@ -61,7 +61,7 @@ func TestLanes(t *testing.T) {
 		time.Sleep(10 * time.Second) // all processes have reported
 		lanes := func(what, f1, f2 string, groups ...string) {
 			t.Helper()
-			if err := w.desk.Lanes(t.Context()); err != nil {
+			if err := w.migrator.Lanes(t.Context()); err != nil {
 				t.Fatalf("%s: %v", what, err)
 			}
 			if got := w.lanes("f-1"); got != f1 {
@@ -87,7 +87,7 @@ func TestLanes(t *testing.T) {
 		if got := w.history().Revision; got != before {
 			t.Errorf("revision %d, want %d still: nothing has changed", got, before)
 		}
-		if err := w.desk.EndLane(t.Context(), "f-2"); !errors.Is(err, handover.ErrTarget) {
+		if err := w.migrator.EndLane(t.Context(), "f-2"); !errors.Is(err, handover.ErrTarget) {
 			t.Errorf("%v: want the end of a lane refused that gets messages", err)
 		}
 
@@ -121,7 +121,7 @@ func TestLaneIsNotEmpty(t *testing.T) {
 		w.run(id)
 		time.Sleep(10 * time.Second)
 		w.setLane("f-1", "", "stock")
-		if err := w.desk.Lanes(t.Context()); err != nil {
+		if err := w.migrator.Lanes(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		run := func(want ...string) {
@@ -138,12 +138,12 @@ func TestLaneIsNotEmpty(t *testing.T) {
 			})
 		}
 		run("feature")
-		w.stop("feature")
+		w.Stop("feature")
 		run("stock-blue", "stock-green")
 		if err := w.store.CloseLane(t.Context(), "f-1"); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.desk.Lanes(t.Context()); err != nil {
+		if err := w.migrator.Lanes(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		sent := w.history()
@@ -163,13 +163,13 @@ func TestLaneIsNotEmpty(t *testing.T) {
 			}, "1 delayed"},
 		} {
 			w.brokers.set(left.set)
-			if err := w.desk.EndLane(t.Context(), "f-1"); err == nil || !strings.Contains(err.Error(), left.says) {
+			if err := w.migrator.EndLane(t.Context(), "f-1"); err == nil || !strings.Contains(err.Error(), left.says) {
 				t.Errorf("got %v, want %q", err, left.says)
 			}
 		}
 		run("stock-blue", "stock-green")
 		w.brokers.set(func() { w.brokers.delayed = nil })
-		if err := w.desk.EndLane(t.Context(), "f-1"); err != nil {
+		if err := w.migrator.EndLane(t.Context(), "f-1"); err != nil {
 			t.Error(err)
 		}
 		run()
@@ -181,7 +181,7 @@ func TestLaneGroupsAreKept(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		w.setLane("f-1", "", "stock")
-		if err := w.desk.Lanes(t.Context()); err != nil {
+		if err := w.migrator.Lanes(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		w.brokers.set(func() { w.brokers.refuses = &remoting.AnswerError{Code: 1, Remark: "ask the console"} })
@@ -205,7 +205,7 @@ func TestLaneWaitsForOldConsumers(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.setLane("f-1", "", "stock")
-		if err := w.desk.Lanes(t.Context()); err == nil || !strings.Contains(err.Error(), "audit on host9 [old]: follows revision 0 of the handovers, not 1 yet") {
+		if err := w.migrator.Lanes(t.Context()); err == nil || !strings.Contains(err.Error(), "audit on host9 [old]: follows revision 0 of the handovers, not 1 yet") {
 			t.Errorf("got %v, want the process named", err)
 		}
 		if h := w.history(); h.Epoch != 0 || !h.KnowsLanes() {
@@ -222,7 +222,7 @@ func TestLaneWaitsForMembersWithoutSDK(t *testing.T) {
 		w.brokers.set(func() {
 			w.brokers.members["stock"] = append(w.brokers.members["stock"], handover.Member{Client: "10.0.0.7@4711", Stranger: true})
 		})
-		if err := w.desk.Lanes(t.Context()); err == nil || !strings.Contains(err.Error(), "10.0.0.7@4711 runs without the SDK") {
+		if err := w.migrator.Lanes(t.Context()); err == nil || !strings.Contains(err.Error(), "10.0.0.7@4711 runs without the SDK") {
 			t.Errorf("got %v, want the member named", err)
 		}
 		if got := w.lanes("f-1"); got != " " {

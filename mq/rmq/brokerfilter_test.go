@@ -18,6 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -271,14 +272,6 @@ func newLoggingTracer(t *testing.T, to *lines) *tracing.Tracer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := sdk.NewClient(sdk.Identity{Service: "mail"}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.NewTextHandler(to, nil))))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := client.Shutdown(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
+	client := sdktest.NewClient(t, sdk.Identity{Service: "mail"}, source, sdk.WithLogger(slog.New(slog.NewTextHandler(to, nil))))
 	return tracing.New(client)
 }

@@ -31,8 +31,8 @@ type run struct {
 	start, end time.Time
 }
 
-// book records the calls of all handlers and the time at which each member left.
-type book struct {
+// callLog records the calls of all handlers and the time at which each member left.
+type callLog struct {
 	mu      sync.Mutex
 	runs    map[string][]run
 	handled map[int]int
@@ -40,13 +40,13 @@ type book struct {
 	commits map[int]map[int]int64 // offsets that a member committed when it left, by queue
 }
 
-func newBook() *book {
-	return &book{runs: map[string][]run{}, handled: map[int]int{}, leaves: map[int]time.Time{}, commits: map[int]map[int]int64{}}
+func newBook() *callLog {
+	return &callLog{runs: map[string][]run{}, handled: map[int]int{}, leaves: map[int]time.Time{}, commits: map[int]map[int]int64{}}
 }
 
 // leave ends a membership and returns the duration of Leave. The member counts as gone from its
 // first final commit. A consumer of the client sends this commit on a separate connection.
-func (b *book) leave(t *testing.T, s *rocketmq.Server, number int, m mq.Member) time.Duration {
+func (b *callLog) leave(t *testing.T, s *rocketmq.Server, number int, m mq.Member) time.Duration {
 	t.Helper()
 	committed := map[int]int64{}
 	s.Control(rocketmq.CommitOffset, func(r rocketmq.Request) rocketmq.Verdict {
@@ -67,20 +67,20 @@ func (b *book) leave(t *testing.T, s *rocketmq.Server, number int, m mq.Member) 
 	return time.Since(begin)
 }
 
-func (b *book) of(member int) int {
+func (b *callLog) of(member int) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.handled[member]
 }
 
-func (b *book) different() int {
+func (b *callLog) different() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.runs)
 }
 
 // handler returns a handler that takes up to 8 ms. member returns the number of the current member.
-func (b *book) handler(member func() int) rmq.Handler {
+func (b *callLog) handler(member func() int) rmq.Handler {
 	return func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		r := run{member: member(), queue: msgs[0].Queue.QueueId, offset: msgs[0].QueueOffset, start: time.Now()}
 		timer := time.NewTimer(rand.N(8 * time.Millisecond))
@@ -102,7 +102,7 @@ func (b *book) handler(member func() int) rmq.Handler {
 // counts repetitions of this kind that began after the previous member was gone, because the next
 // member had started to take over the queue before. leaves counts messages that a member handled
 // but did not confirm when it left.
-func (b *book) repeated() (joins, late, leaves int, which []string) {
+func (b *callLog) repeated() (joins, late, leaves int, which []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for body, runs := range b.runs {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"log/slog"
 	"os"
 	"reflect"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -73,15 +73,7 @@ func newTracerOf(t testing.TB, id sdk.Identity, channels ...*sdk.Channel) *traci
 
 func newTracerFrom(t testing.TB, id sdk.Identity, source sdk.Source) *tracing.Tracer {
 	t.Helper()
-	client, err := sdk.NewClient(id, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := client.Shutdown(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
+	client := sdktest.NewClient(t, id, source)
 	if err := client.WaitLoaded(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,6 @@ package rmq_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -128,10 +128,7 @@ func startProcess(t *testing.T, k kind, s *rocketmq.Server, source sdk.Source, c
 
 func startProcessOf(t *testing.T, k kind, s *rocketmq.Server, source sdk.Source, id sdk.Identity, handle rmq.Handler, opts ...mq.RunnerOption) process {
 	t.Helper()
-	client, err := sdk.NewClient(id, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	client := sdktest.NewClient(t, id, source)
 	history := mq.Follow(client)
 	messages := rmq.New(tracing.New(client), rmq.WithHistory(history.History))
 	d, err := messages.Driver(rmq.Config{

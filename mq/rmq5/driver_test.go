@@ -3,7 +3,6 @@ package rmq5_test
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -11,6 +10,7 @@ import (
 
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq5"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -24,9 +24,7 @@ func newMessages(t *testing.T, opts ...rmq5.Option) *rmq5.Messages {
 		Share: sdk.Both(50), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
 	})
 	do(t, err)
-	client, err := sdk.NewClient(sdk.Identity{Service: "stock", Color: sdk.Blue}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	do(t, err)
-	t.Cleanup(func() { do(t, client.Shutdown(context.Background())) })
+	client := sdktest.NewClient(t, sdk.Identity{Service: "stock", Color: sdk.Blue}, source)
 	do(t, client.WaitLoaded(t.Context()))
 	return rmq5.New(tracing.New(client), opts...)
 }
@@ -43,20 +41,20 @@ func newDriver(t *testing.T, p *proxy, c rmq5.Config, h rmq5.Handler) *rmq5.Driv
 
 func all(context.Context, string, mq.Stamp) (bool, error) { return true, nil }
 
-// book records the messages that handlers received.
-type book struct {
+// callLog records the messages that handlers received.
+type callLog struct {
 	mu     sync.Mutex
 	bodies []string
 }
 
-func (b *book) handle(_ context.Context, msg *v2.Message) error {
+func (b *callLog) handle(_ context.Context, msg *v2.Message) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.bodies = append(b.bodies, string(msg.GetBody()))
 	return nil
 }
 
-func (b *book) sorted() []string {
+func (b *callLog) sorted() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Sorted(slices.Values(b.bodies))
@@ -64,7 +62,7 @@ func (b *book) sorted() []string {
 
 // Messages that the group does not own are confirmed without a call of the handler.
 func TestOwnedAndForeign(t *testing.T) {
-	p, b := startProxy(t, "stock"), &book{}
+	p, b := startProxy(t, "stock"), &callLog{}
 	d := newDriver(t, p, rmq5.Config{}, b.handle)
 	m, err := d.Join(t.Context(), "stock", func(_ context.Context, topic string, s mq.Stamp) (bool, error) {
 		return topic == "orders" && s.Epoch == 7 && s.Text == "#1~a:b:17", nil
@@ -96,16 +94,14 @@ func TestRunsOnce(t *testing.T) {
 	p := startProxy(t)
 	source, err := sdk.NewMemorySource()
 	do(t, err)
-	client, err := sdk.NewClient(sdk.Identity{Service: "stock"}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	do(t, err)
-	t.Cleanup(func() { do(t, client.Shutdown(context.Background())) })
+	client := sdktest.NewClient(t, sdk.Identity{Service: "stock"}, source)
 	d, err := newMessages(t).Driver(rmq5.Config{Group: "stock", Endpoint: p.addr})
 	do(t, err)
 	history := mq.Follow(client)
 	if _, err := d.Run(history); err == nil || err.Error() != "group stock runs without a subscription" {
 		t.Errorf("without a subscription: %v", err)
 	}
-	do(t, d.Subscribe("orders", nil, new(book).handle))
+	do(t, d.Subscribe("orders", nil, new(callLog).handle))
 	if _, err := d.Run(history); err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +114,7 @@ func TestRunsOnce(t *testing.T) {
 func TestJoinEndsWithItsContext(t *testing.T) {
 	p := startProxy(t, "stock")
 	p.stalled = make(chan struct{}, 1)
-	d := newDriver(t, p, rmq5.Config{}, new(book).handle)
+	d := newDriver(t, p, rmq5.Config{}, new(callLog).handle)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	joined := make(chan error, 1)
 	go func() {
@@ -135,7 +131,7 @@ func TestJoinEndsWithItsContext(t *testing.T) {
 
 // A message whose handler fails or panics is delivered again.
 func TestFailuresComeAgain(t *testing.T) {
-	p, b := startProxy(t, "stock"), &book{}
+	p, b := startProxy(t, "stock"), &callLog{}
 	d := newDriver(t, p, rmq5.Config{}, func(ctx context.Context, msg *v2.Message) error {
 		switch msg.GetSystemProperties().GetDeliveryAttempt() {
 		case 1:
@@ -158,7 +154,7 @@ func TestFailuresComeAgain(t *testing.T) {
 // A member that leaves finishes the messages that it has begun and leaves the others to other
 // members. No message is handled twice.
 func TestLeaveWaitsForHandlers(t *testing.T) {
-	p, b := startProxy(t, "stock"), &book{}
+	p, b := startProxy(t, "stock"), &callLog{}
 	begun, release := make(chan struct{}, 9), make(chan struct{})
 	d := newDriver(t, p, rmq5.Config{Handlers: 1}, func(ctx context.Context, msg *v2.Message) error {
 		begun <- struct{}{}
@@ -220,7 +216,7 @@ func TestLeaveHasALimit(t *testing.T) {
 
 // A confirmation is repeated until the proxy answers it.
 func TestConfirmationsAreInsistedOn(t *testing.T) {
-	p, b := startProxy(t, "stock"), &book{}
+	p, b := startProxy(t, "stock"), &callLog{}
 	p.mute = 2
 	m, err := newDriver(t, p, rmq5.Config{}, b.handle).Join(t.Context(), "stock", all)
 	do(t, err)
@@ -244,7 +240,7 @@ func TestBrokerFilter(t *testing.T) {
 		{"refused", v2.Code_ILLEGAL_FILTER_EXPRESSION, []string{"TAGS IN ('x') AND (bluegreen CONTAINS ':b:')", "x"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p, b := startProxy(t, "stock__blue"), &book{}
+			p, b := startProxy(t, "stock__blue"), &callLog{}
 			p.refuse = tt.refuse
 			d, err := newMessages(t).Driver(rmq5.Config{Group: "stock", Endpoint: p.addr, BrokerFilter: true})
 			do(t, err)
@@ -279,7 +275,7 @@ func TestRefusedConfigs(t *testing.T) {
 }
 
 func TestSubscriptions(t *testing.T) {
-	p, b := startProxy(t, "stock"), &book{}
+	p, b := startProxy(t, "stock"), &callLog{}
 	d := newDriver(t, p, rmq5.Config{}, b.handle)
 	if d.Subscribe("orders", nil, b.handle) == nil || d.Subscribe("", nil, b.handle) == nil || d.Subscribe("more", nil, nil) == nil {
 		t.Error("a subscription that makes no sense is taken")
@@ -295,7 +291,7 @@ func TestSubscriptions(t *testing.T) {
 // Brokers accept clients that join a missing group, and deliver no messages to them. Join therefore
 // returns an error.
 func TestNoGroupNoTopic(t *testing.T) {
-	p, b := startProxy(t, "stock"), &book{}
+	p, b := startProxy(t, "stock"), &callLog{}
 	d := newDriver(t, p, rmq5.Config{}, b.handle)
 	do(t, d.Subscribe("payments", nil, b.handle))
 	if _, err := d.Join(t.Context(), "stock", all); err == nil || !strings.Contains(err.Error(), "payments") {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -76,8 +77,8 @@ func bySide(i Instance) sdk.Color {
 	return c
 }
 
-// bench is a guard of blue in a synctest bubble.
-type bench struct {
+// testGuard is a guard of blue in a synctest bubble.
+type testGuard struct {
 	t      *testing.T
 	fake   *fake
 	source *sdk.MemorySource
@@ -89,9 +90,9 @@ type bench struct {
 
 const jitter = 5 * time.Second
 
-func inBubble(t *testing.T, list []Instance, first *sdk.Channel, test func(*bench)) {
+func inBubble(t *testing.T, list []Instance, first *sdk.Channel, test func(*testGuard)) {
 	synctest.Test(t, func(t *testing.T) {
-		b := &bench{t: t, fake: &fake{owners: map[string]Instance{}, edits: map[string]Edit{}}}
+		b := &testGuard{t: t, fake: &fake{owners: map[string]Instance{}, edits: map[string]Edit{}}}
 		for _, i := range list {
 			b.fake.owners[i.Address()] = i
 		}
@@ -104,11 +105,7 @@ func inBubble(t *testing.T, list []Instance, first *sdk.Channel, test func(*benc
 		} else {
 			b.source.SetError(errors.New("down"))
 		}
-		b.client, err = sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue}, b.source,
-			sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.NewTextHandler(&b.log, nil))))
-		if err != nil {
-			t.Fatal(err)
-		}
+		b.client = sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue}, b.source, sdk.WithLogger(slog.New(slog.NewTextHandler(&b.log, nil))))
 		b.guard = Start(b.client, b.fake, Config{ColorOf: bySide})
 		defer func() {
 			if err := b.client.Shutdown(context.Background()); err != nil {
@@ -120,7 +117,7 @@ func inBubble(t *testing.T, list []Instance, first *sdk.Channel, test func(*benc
 	})
 }
 
-func (b *bench) publish(ch *sdk.Channel) {
+func (b *testGuard) publish(ch *sdk.Channel) {
 	b.t.Helper()
 	b.rev++
 	ch.Revision = b.rev
@@ -137,13 +134,13 @@ func (b *bench) publish(ch *sdk.Channel) {
 	b.source.Put(sdk.IndexDataID, index)
 }
 
-func (b *bench) after(d time.Duration) {
+func (b *testGuard) after(d time.Duration) {
 	time.Sleep(d) // in the bubble
 	synctest.Wait()
 }
 
 // writes returns the edits since the last call.
-func (b *bench) writes() []string {
+func (b *testGuard) writes() []string {
 	b.fake.mu.Lock()
 	defer b.fake.mu.Unlock()
 	w := b.fake.writes
@@ -151,7 +148,7 @@ func (b *bench) writes() []string {
 	return w
 }
 
-func (b *bench) want(what string, writes ...string) {
+func (b *testGuard) want(what string, writes ...string) {
 	b.t.Helper()
 	if got := b.writes(); !slices.Equal(got, writes) {
 		b.t.Errorf("%s: edits %q, want %q", what, got, writes)
@@ -159,7 +156,7 @@ func (b *bench) want(what string, writes ...string) {
 }
 
 // logged checks how many records since the last call contain text.
-func (b *bench) logged(what, text string, want int) {
+func (b *testGuard) logged(what, text string, want int) {
 	b.t.Helper()
 	if got := bytes.Count(b.log.Bytes(), []byte(text)); got != want {
 		b.t.Errorf("%s: %d records with %q, want %d:\n%s", what, got, text, want, b.log.String())
@@ -168,7 +165,7 @@ func (b *bench) logged(what, text string, want int) {
 }
 
 // blind checks which colours and instances the process reports as not converged.
-func (b *bench) blind(what string, want ...string) {
+func (b *testGuard) blind(what string, want ...string) {
 	b.t.Helper()
 	s := b.client.State()
 	c, _ := s.Of("checkout")
@@ -269,7 +266,7 @@ func TestRelease(t *testing.T) {
 
 func TestOneEditPerInstanceAndChange(t *testing.T) {
 	list := append([]Instance{java("10.0.0.3", "blue")}, pair...)
-	inBubble(t, list, serving(), func(b *bench) {
+	inBubble(t, list, serving(), func(b *testGuard) {
 		b.after(jitter + time.Second)
 		b.want("at the start", "10.0.0.1:20880 true 100", "10.0.0.3:20880 true 100")
 		b.blind("at the start")
@@ -287,7 +284,7 @@ func TestOneEditPerInstanceAndChange(t *testing.T) {
 }
 
 func TestNothingBeforeRules(t *testing.T) {
-	inBubble(t, pair, nil, func(b *bench) {
+	inBubble(t, pair, nil, func(b *testGuard) {
 		b.after(time.Hour)
 		b.want("without rules")
 		b.publish(drained()) // pushed, but the source cannot be read yet
@@ -298,7 +295,7 @@ func TestNothingBeforeRules(t *testing.T) {
 }
 
 func TestNewInstanceOfDrainedColor(t *testing.T) {
-	inBubble(t, pair, drained(), func(b *bench) {
+	inBubble(t, pair, drained(), func(b *testGuard) {
 		b.after(2 * jitter)
 		b.want("at the start", "10.0.0.1:20880 false 1")
 		late := java("10.0.0.9", "blue")
@@ -314,7 +311,7 @@ func TestNewInstanceOfDrainedColor(t *testing.T) {
 }
 
 func TestNeverDisablesTheLastColor(t *testing.T) {
-	inBubble(t, pair[:1], serving(), func(b *bench) {
+	inBubble(t, pair[:1], serving(), func(b *testGuard) {
 		b.after(2 * jitter)
 		b.writes()
 		b.publish(drained())
@@ -331,7 +328,7 @@ func TestNeverDisablesTheLastColor(t *testing.T) {
 
 func TestExternalChanges(t *testing.T) {
 	at := pair[0].Address()
-	inBubble(t, pair, serving(), func(b *bench) {
+	inBubble(t, pair, serving(), func(b *testGuard) {
 		b.after(2 * jitter)
 		b.writes()
 		change := func(f func(*Edit)) {
@@ -357,7 +354,7 @@ func TestExternalChanges(t *testing.T) {
 // If another client edits an instance repeatedly, the guard repairs it only once.
 func TestOverridden(t *testing.T) {
 	at := pair[0].Address()
-	inBubble(t, pair, serving(), func(b *bench) {
+	inBubble(t, pair, serving(), func(b *testGuard) {
 		b.after(2 * jitter)
 		b.writes()
 		for range 20 {
@@ -373,7 +370,7 @@ func TestOverridden(t *testing.T) {
 }
 
 func TestReadAndWriteErrors(t *testing.T) {
-	inBubble(t, pair, serving(), func(b *bench) {
+	inBubble(t, pair, serving(), func(b *testGuard) {
 		b.after(2 * jitter)
 		b.writes()
 		b.fake.set(func(f *fake) { f.fail = errors.New("down") })
@@ -388,7 +385,7 @@ func TestReadAndWriteErrors(t *testing.T) {
 }
 
 func TestMissingOrUnownedInstances(t *testing.T) {
-	inBubble(t, []Instance{pair[1], java("10.0.0.3", "")}, serving(), func(b *bench) {
+	inBubble(t, []Instance{pair[1], java("10.0.0.3", "")}, serving(), func(b *testGuard) {
 		b.after(2 * jitter)
 		b.blind("", "guard: no blue instance", "guard: no colour 10.0.0.3:20880")
 		b.want("nobody's instance is left alone")
@@ -407,7 +404,7 @@ func TestForgetsInstancesThatHaveLeft(t *testing.T) {
 		{"without a colour", java("10.0.0.3", ""), "an instance has no colour"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, []Instance{c.is}, drained(), func(b *bench) {
+			inBubble(t, []Instance{c.is}, drained(), func(b *testGuard) {
 				b.after(time.Minute)
 				b.logged("at the start", c.text, 1)
 				b.fake.set(func(f *fake) { delete(f.owners, c.is.Address()) })
@@ -424,7 +421,7 @@ func TestForgetsInstancesThatHaveLeft(t *testing.T) {
 }
 
 func TestShutdownLeavesThemAsTheyAre(t *testing.T) {
-	inBubble(t, pair, drained(), func(b *bench) {
+	inBubble(t, pair, drained(), func(b *testGuard) {
 		b.after(2 * jitter)
 		b.writes()
 		if err := b.guard.Shutdown(context.Background()); err != nil {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -73,10 +73,7 @@ func setup(t *testing.T, f *fake, channels ...*sdk.Channel) (*Service, *sdk.Clie
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := sdk.NewClient(sdk.Identity{Service: "gateway"}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	client := sdktest.NewClient(t, sdk.Identity{Service: "gateway"}, source)
 	t.Cleanup(func() {
 		if err := client.Shutdown(context.Background()); err != nil {
 			t.Error(err)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/health"
 )
@@ -30,11 +31,7 @@ func channel(stage sdk.PerColor[sdk.Stage], blue, green int) *sdk.Channel {
 
 func start(t testing.TB, source sdk.Source, id sdk.Identity) *sdk.Client {
 	t.Helper()
-	client, err := sdk.NewClient(id, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return client
+	return sdktest.NewClient(t, id, source)
 }
 
 func ask(h http.Handler, method, path string) *httptest.ResponseRecorder {

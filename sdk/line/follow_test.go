@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"runtime"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/follow"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
@@ -65,12 +65,7 @@ func atDesk(t *testing.T, f func(t *testing.T, d *testProcess)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		d := &testProcess{t: t, source: store.NewMemory(), sent: &reports{}}
-		var err error
-		d.client, err = sdk.NewClient(sdk.Identity{Service: "submit", Boot: "b1"}, d.source, sdk.WithReporter(d.sent),
-			sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-		if err != nil {
-			t.Fatal(err)
-		}
+		d.client = sdktest.NewClient(t, sdk.Identity{Service: "submit", Boot: "b1"}, d.source, sdk.WithReporter(d.sent))
 		d.Follower = Follow(d.client, "spark")
 		f(t, d)
 		if err := d.client.Shutdown(context.Background()); err != nil {

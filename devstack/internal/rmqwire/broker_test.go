@@ -56,14 +56,14 @@ func (p *fakePeer) answers() []*Command {
 	return slices.Clone(p.replies)
 }
 
-// bench is a broker without a network, in a synctest bubble.
-type bench struct {
+// testBroker is a broker without a network, in a synctest bubble.
+type testBroker struct {
 	t *testing.T
 	*Broker
 }
 
 // inBubble runs a test with a broker in a synctest bubble.
-func inBubble(t *testing.T, opts Options, test func(bench)) {
+func inBubble(t *testing.T, opts Options, test func(testBroker)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		if opts.Delays == nil {
@@ -71,7 +71,7 @@ func inBubble(t *testing.T, opts Options, test func(bench)) {
 		}
 		opts.Queues = 4
 		c := newClock()
-		b := bench{t, newBroker(opts, "b", c, newFaults(), "127.0.0.1:10911")}
+		b := testBroker{t, newBroker(opts, "b", c, newFaults(), "127.0.0.1:10911")}
 		b.CreateTopic("orders", 2)
 		done := make(chan struct{})
 		go func() { defer close(done); c.run(t.Context()) }()
@@ -80,7 +80,7 @@ func inBubble(t *testing.T, opts Options, test func(bench)) {
 	})
 }
 
-func (b bench) call(p peer, code int, fields map[string]string, body []byte) *Command {
+func (b testBroker) call(p peer, code int, fields map[string]string, body []byte) *Command {
 	b.t.Helper()
 	h := b.handlers()[code]
 	if h == nil {
@@ -89,14 +89,14 @@ func (b bench) call(p peer, code int, fields map[string]string, body []byte) *Co
 	return h(p, &Command{Code: code, Fields: fields, Body: body})
 }
 
-func (b bench) send(topic, body, properties string) *Command {
+func (b testBroker) send(topic, body, properties string) *Command {
 	b.t.Helper()
 	return b.call(&fakePeer{}, remoting.ReqSendMessage, map[string]string{
 		"topic": topic, "queueId": "0", "properties": properties, "defaultTopic": defaultTopic, "defaultTopicQueueNums": "2",
 	}, []byte(body))
 }
 
-func (b bench) beat(p peer, client, group string, topics ...string) {
+func (b testBroker) beat(p peer, client, group string, topics ...string) {
 	b.t.Helper()
 	var subs []subscription
 	for _, topic := range topics {
@@ -113,7 +113,7 @@ func (b bench) beat(p peer, client, group string, topics ...string) {
 	}
 }
 
-func (b bench) pullFrom(p peer, offset int64, flags int, subscription string) *Command {
+func (b testBroker) pullFrom(p peer, offset int64, flags int, subscription string) *Command {
 	b.t.Helper()
 	return b.call(p, remoting.ReqPullMessage, map[string]string{
 		"consumerGroup": "g", "topic": "orders", "queueId": "0", "queueOffset": strconv.FormatInt(offset, 10),
@@ -122,7 +122,7 @@ func (b bench) pullFrom(p peer, offset int64, flags int, subscription string) *C
 	}, nil)
 }
 
-func (b bench) bodies(topic string) []string {
+func (b testBroker) bodies(topic string) []string {
 	var all []string
 	for _, m := range b.Messages(topic) {
 		all = append(all, string(m.Body))
@@ -131,7 +131,7 @@ func (b bench) bodies(topic string) []string {
 }
 
 func TestStoredForm(t *testing.T) {
-	inBubble(t, Options{}, func(b bench) {
+	inBubble(t, Options{}, func(b testBroker) {
 		b.send("orders", "one", "a\x01"+"1\x02")
 		b.send("orders", "two", "")
 		a := b.pullFrom(&fakePeer{}, 0, 0, "*")
@@ -153,7 +153,7 @@ func TestStoredForm(t *testing.T) {
 }
 
 func TestHeldPull(t *testing.T) {
-	inBubble(t, Options{}, func(b bench) {
+	inBubble(t, Options{}, func(b testBroker) {
 		p := &fakePeer{}
 		if a := b.pullFrom(p, 0, pullWaits, "yes"); a != nil {
 			t.Fatalf("answered %d at once", a.Code)
@@ -174,7 +174,7 @@ func TestHeldPull(t *testing.T) {
 }
 
 func TestHeldPullEnds(t *testing.T) {
-	inBubble(t, Options{}, func(b bench) {
+	inBubble(t, Options{}, func(b testBroker) {
 		p, gone := &fakePeer{}, &fakePeer{}
 		b.pullFrom(p, 0, pullWaits, "yes")
 		b.pullFrom(gone, 0, pullWaits, "yes")
@@ -197,7 +197,7 @@ func TestHeldPullEnds(t *testing.T) {
 }
 
 func TestPullLimits(t *testing.T) {
-	inBubble(t, Options{}, func(b bench) {
+	inBubble(t, Options{}, func(b testBroker) {
 		for i := range 900 {
 			b.send("orders", strconv.Itoa(i), "TAGS\x01t"+strconv.Itoa(i%2)+"\x02")
 		}
@@ -228,7 +228,7 @@ func TestPullLimits(t *testing.T) {
 }
 
 func TestPullOfLargeMessages(t *testing.T) {
-	inBubble(t, Options{}, func(b bench) {
+	inBubble(t, Options{}, func(b testBroker) {
 		big := string(make([]byte, pullBytes))
 		b.send("orders", big, "")
 		b.send("orders", big, "")
@@ -239,7 +239,7 @@ func TestPullOfLargeMessages(t *testing.T) {
 }
 
 func TestDelayLevels(t *testing.T) {
-	inBubble(t, Options{}, func(b bench) {
+	inBubble(t, Options{}, func(b testBroker) {
 		for _, level := range []string{"2", "1", "9", "0", "-3"} {
 			b.send("orders", "level "+level, "DELAY\x01"+level+"\x02")
 		}
@@ -265,7 +265,7 @@ func TestDelayLevels(t *testing.T) {
 }
 
 func TestStepClock(t *testing.T) {
-	inBubble(t, Options{}, func(b bench) {
+	inBubble(t, Options{}, func(b testBroker) {
 		b.send("orders", "later", "DELAY\x01"+"4\x02")
 		b.StepClock(30 * time.Second)
 		synctest.Wait()
@@ -279,7 +279,7 @@ func TestStepClock(t *testing.T) {
 }
 
 func TestSendBack(t *testing.T) {
-	inBubble(t, Options{}, func(b bench) {
+	inBubble(t, Options{}, func(b testBroker) {
 		b.send("orders", "again", "colour\x01"+"blue\x02")
 		back := func(m Message, level int) {
 			t.Helper()
@@ -322,7 +322,7 @@ func TestSendBack(t *testing.T) {
 }
 
 func TestNewTopicByFirstMessage(t *testing.T) {
-	inBubble(t, Options{}, func(b bench) {
+	inBubble(t, Options{}, func(b testBroker) {
 		if a := b.send("fresh", "x", ""); a.Code != remoting.CodeSuccess {
 			t.Fatalf("%d %s", a.Code, a.Remark)
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestMembersComeAndGo(t *testing.T) {
-	inBubble(t, Options{MemberExpiry: time.Minute}, func(b bench) {
+	inBubble(t, Options{MemberExpiry: time.Minute}, func(b testBroker) {
 		one, two := &fakePeer{}, &fakePeer{}
 		b.beat(one, "c1", "g", "orders")
 		b.beat(one, "c1", "g", "orders")
@@ -41,7 +41,7 @@ func TestMembersComeAndGo(t *testing.T) {
 }
 
 func TestGroupsThatAreNotKnown(t *testing.T) {
-	inBubble(t, Options{NoAutoGroups: true, NoAutoTopics: true}, func(b bench) {
+	inBubble(t, Options{NoAutoGroups: true, NoAutoTopics: true}, func(b testBroker) {
 		p := &fakePeer{}
 		b.beat(p, "c", "g", "orders")
 		if len(b.Groups()) != 0 || p.noticed() != 0 {
@@ -62,7 +62,7 @@ func TestGroupsThatAreNotKnown(t *testing.T) {
 }
 
 func TestLockLife(t *testing.T) {
-	inBubble(t, Options{}, func(b bench) {
+	inBubble(t, Options{}, func(b testBroker) {
 		lock := func(client string) bool {
 			t.Helper()
 			body := fmt.Sprintf(`{"consumerGroup":"g","clientId":%q,"mqSet":[{"topic":"orders","brokerName":"b","queueId":0}]}`, client)

@@ -39,7 +39,7 @@ func TestStoredFormIsRead(t *testing.T) {
 }
 
 // again returns a broker that starts from the state of another one.
-func (b bench) again() bench {
+func (b testBroker) again() testBroker {
 	b.t.Helper()
 	old := b.state()
 	for i, m := range old.log {
@@ -48,7 +48,7 @@ func (b bench) again() bench {
 			b.t.Fatal(err)
 		}
 	}
-	next := bench{b.t, newBroker(b.opts, b.name, b.clock, newFaults(), b.host)}
+	next := testBroker{b.t, newBroker(b.opts, b.name, b.clock, newFaults(), b.host)}
 	if err := next.restore(old); err != nil {
 		b.t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func (b bench) again() bench {
 }
 
 func TestStateIsKept(t *testing.T) {
-	inBubble(t, Options{Checks: Checks{After: time.Minute, Every: time.Minute, Most: 3}}, func(b bench) {
+	inBubble(t, Options{Checks: Checks{After: time.Minute, Every: time.Minute, Most: 3}}, func(b testBroker) {
 		for _, body := range []string{"one", "two", "three"} {
 			b.send("orders", body, "")
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // half sends a message with an open transaction for the producer group p.
-func (b bench) half(body string) *Command {
+func (b testBroker) half(body string) *Command {
 	b.t.Helper()
 	return b.call(&fakePeer{}, remoting.ReqSendMessage, map[string]string{
 		"topic": "orders", "queueId": "1", "properties": "PGROUP\x01p\x02TRAN_MSG\x01true\x02", "sysFlag": strconv.Itoa(transactionPrepared),
@@ -20,7 +20,7 @@ func (b bench) half(body string) *Command {
 }
 
 // produce registers a peer as a producer of a group.
-func (b bench) produce(p peer, group string) {
+func (b testBroker) produce(p peer, group string) {
 	b.t.Helper()
 	body, err := json.Marshal(map[string]any{"clientID": "c", "producerDataSet": []any{map[string]string{"groupName": group}}})
 	if err != nil {
@@ -30,7 +30,7 @@ func (b bench) produce(p peer, group string) {
 }
 
 func TestTransactionChecks(t *testing.T) {
-	inBubble(t, Options{Checks: Checks{After: 6 * time.Second, Every: 30 * time.Second, Most: 3}}, func(b bench) {
+	inBubble(t, Options{Checks: Checks{After: 6 * time.Second, Every: 30 * time.Second, Most: 3}}, func(b testBroker) {
 		one, two := &fakePeer{}, &fakePeer{}
 		b.produce(one, "p")
 		b.produce(two, "p")
@@ -60,7 +60,7 @@ func TestTransactionChecks(t *testing.T) {
 }
 
 func TestCheckByTheMessagesOwnTime(t *testing.T) {
-	inBubble(t, Options{Checks: Checks{After: 6 * time.Second, Every: 30 * time.Second, Most: 3}}, func(b bench) {
+	inBubble(t, Options{Checks: Checks{After: 6 * time.Second, Every: 30 * time.Second, Most: 3}}, func(b testBroker) {
 		p := &fakePeer{}
 		b.produce(p, "p")
 		b.call(&fakePeer{}, remoting.ReqSendMessage, map[string]string{
@@ -82,7 +82,7 @@ func TestCheckByTheMessagesOwnTime(t *testing.T) {
 // TestClockSetBack sets the clock back while messages wait. They do not wait longer than their
 // delay.
 func TestClockSetBack(t *testing.T) {
-	inBubble(t, Options{}, func(b bench) {
+	inBubble(t, Options{}, func(b testBroker) {
 		b.send("orders", "first", "DELAY\x01"+"3\x02")
 		b.StepClock(-time.Hour)
 		if got := b.bodies("orders"); !slices.Equal(got, []string{"first"}) {

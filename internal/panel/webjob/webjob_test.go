@@ -3,13 +3,13 @@ package webjob
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -27,16 +27,7 @@ func (fakeCoordinator) Jobs(context.Context) ([]string, error) {
 func TestList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rules, shared := store.NewMemory(), fakeCoordinator{&job.Memory{}}
-		client, err := sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue, Host: "h", Boot: "b"}, rules,
-			sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(""))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() {
-			if err := client.Shutdown(context.Background()); err != nil {
-				t.Error(err)
-			}
-		}()
+		client := sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue, Host: "h", Boot: "b"}, rules)
 		work := func(context.Context, job.Shard) error { return nil }
 		if _, err := job.New(tracing.New(client), "settle", job.Every(time.Minute), 3, work, job.WithCoordinator(shared)); err != nil {
 			t.Fatal(err)

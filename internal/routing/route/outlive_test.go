@@ -1,13 +1,12 @@
 package route
 
 import (
-	"context"
-	"log/slog"
 	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -22,15 +21,7 @@ func begun(t *testing.T) (c *Call, blue func() int64) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := sdk.NewClient(sdk.Identity{Service: "gateway"}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := client.Shutdown(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
+	client := sdktest.NewClient(t, sdk.Identity{Service: "gateway"}, source)
 	if err := client.WaitLoaded(t.Context()); err != nil {
 		t.Fatal(err)
 	}

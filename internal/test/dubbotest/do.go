@@ -38,7 +38,7 @@ func (n *node) do(c command) answer {
 	case c.Op == "release":
 		n.release(&a)
 	case c.Op == "gated":
-		a.AtGate = n.odd.atGate()
+		a.AtGate = n.special.atGate()
 	case n.sdk == nil:
 		a.Error = "plain node"
 	default:

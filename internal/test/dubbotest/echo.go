@@ -28,7 +28,7 @@ const Method = "Who"
 // first, all at the same time: interfaces separated by ";", each with its own argument in
 // parentheses. The answer is "app/color/port/version", followed by the answers of the callees in
 // brackets. A node in a lane gives the lane instead of a colour. Words that begin with "@" are
-// special steps; see odd.step.
+// special steps; see special.step.
 type Echo struct {
 	node  *node
 	iface string

@@ -150,7 +150,7 @@ type node struct {
 	stopping atomic.Bool
 	stubs    map[string]*client.Connection
 	out      sync.Mutex
-	odd      odd
+	special  special
 	stream   *stream
 	generics map[string]*generic.GenericService
 	asyncs   map[string]*asyncStub
@@ -167,7 +167,7 @@ func run(cfg Config) error {
 	if !cfg.usesDubbo() {
 		gxtime.GetDefaultTimerWheel().Stop() // used by the dubbo protocol; it wakes an idle process 100 times a second
 	}
-	n := &node{cfg: cfg, stubs: map[string]*client.Connection{}, odd: odd{gate: make(chan struct{})},
+	n := &node{cfg: cfg, stubs: map[string]*client.Connection{}, special: special{gate: make(chan struct{})},
 		generics: map[string]*generic.GenericService{}, asyncs: map[string]*asyncStub{}}
 	if err := n.start(); err != nil {
 		return err

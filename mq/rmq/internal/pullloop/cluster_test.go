@@ -91,16 +91,16 @@ type turn struct {
 	began time.Time
 }
 
-// book records the handler calls for each message.
-type book struct {
+// callLog records the handler calls for each message.
+type callLog struct {
 	mu  sync.Mutex
 	all map[string][]turn
 }
 
-func newBook() *book { return &book{all: map[string][]turn{}} }
+func newBook() *callLog { return &callLog{all: map[string][]turn{}} }
 
 // handler returns a handler that takes some milliseconds.
-func (b *book) handler(who string) func(*primitive.MessageExt) pullloop.Result {
+func (b *callLog) handler(who string) func(*primitive.MessageExt) pullloop.Result {
 	return func(m *primitive.MessageExt) pullloop.Result {
 		began := time.Now()
 		work := time.NewTimer(time.Duration(m.QueueOffset%5) * time.Millisecond)
@@ -110,26 +110,26 @@ func (b *book) handler(who string) func(*primitive.MessageExt) pullloop.Result {
 	}
 }
 
-func (b *book) note(m *primitive.MessageExt, who string, began time.Time) {
+func (b *callLog) note(m *primitive.MessageExt, who string, began time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.all[string(m.Body)] = append(b.all[string(m.Body)], turn{who, m.OffsetMsgId, m.ReconsumeTimes, began})
 }
 
-func (b *book) different() int {
+func (b *callLog) different() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.all)
 }
 
-func (b *book) of(body string) []turn {
+func (b *callLog) of(body string) []turn {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.all[body]
 }
 
 // by returns the number of messages that a member handled.
-func (b *book) by(who string) (n int) {
+func (b *callLog) by(who string) (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, all := range b.all {
@@ -143,7 +143,7 @@ func (b *book) by(who string) (n int) {
 }
 
 // repeated returns the number of repeated handler calls.
-func (b *book) repeated() (n int) {
+func (b *callLog) repeated() (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, all := range b.all {

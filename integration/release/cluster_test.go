@@ -31,8 +31,8 @@ const (
 	follow = 3 * time.Second
 )
 
-// stage contains two processes of each colour, the operator, and the callers and subscribers.
-type stage struct {
+// testCluster contains two processes of each colour, the operator, and the callers and subscribers.
+type testCluster struct {
 	t           *testing.T // owns the processes, because they live longer than a subtest
 	server      *nacos.Server
 	store       *store.Store
@@ -47,10 +47,10 @@ type stage struct {
 	zero, out time.Time // times of the publishes that set blue's share to 0 and its stage to out
 }
 
-// newStage starts all processes and activates the channel.
-func newStage(t *testing.T) *stage {
+// newTestCluster starts all processes and activates the channel.
+func newTestCluster(t *testing.T) *testCluster {
 	t.Helper()
-	s := &stage{t: t, server: nacos.Shared(t)}
+	s := &testCluster{t: t, server: nacos.Shared(t)}
 	s.openStore(t)
 	for i := range perColor {
 		s.blue[i] = s.start(sdk.Blue, 0, "v1")
@@ -75,7 +75,7 @@ func newStage(t *testing.T) *stage {
 }
 
 // openStore creates the operator's store and the channel.
-func (s *stage) openStore(t *testing.T) {
+func (s *testCluster) openStore(t *testing.T) {
 	t.Helper()
 	n := rulestest.Open(t, s.server.Addr(), rulesGroup)
 	s.store = store.New(n, store.WithAuthor("release test"), store.WithReplicas(map[string]int{service: perColor}),
@@ -90,7 +90,7 @@ func (s *stage) openStore(t *testing.T) {
 }
 
 // on records the times at which blue's share became 0 and its stage became out.
-func (s *stage) on(t *testing.T) func(store.Event) {
+func (s *testCluster) on(t *testing.T) func(store.Event) {
 	began := time.Now()
 	return func(e store.Event) {
 		t.Logf("%6.2f s  %s", time.Since(began).Seconds(), e)
@@ -115,13 +115,13 @@ func mark(since *time.Time, holds bool) {
 	}
 }
 
-func (s *stage) since() (zero, out time.Time) {
+func (s *testCluster) since() (zero, out time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.zero, s.out
 }
 
-func (s *stage) start(color sdk.Color, port int, version string) *dubbotest.Node {
+func (s *testCluster) start(color sdk.Color, port int, version string) *dubbotest.Node {
 	s.t.Helper()
 	return dubbotest.Start(s.t, dubbotest.Config{
 		App: service, Color: color.String(), Version: version, Registry: s.server.Addr(), RulesGroup: rulesGroup,
@@ -130,7 +130,7 @@ func (s *stage) start(color sdk.Color, port int, version string) *dubbotest.Node
 }
 
 // share publishes a share and waits until the processes have converged.
-func (s *stage) share(t *testing.T, share sdk.PerColor[int]) {
+func (s *testCluster) share(t *testing.T, share sdk.PerColor[int]) {
 	t.Helper()
 	if _, err := s.store.Share(t.Context(), channel, share); err != nil {
 		t.Fatal(err)
@@ -138,7 +138,7 @@ func (s *stage) share(t *testing.T, share sdk.PerColor[int]) {
 }
 
 // call makes n Java calls and returns the number of answers from blue.
-func (s *stage) call(t *testing.T, n int) (blue int) {
+func (s *testCluster) call(t *testing.T, n int) (blue int) {
 	t.Helper()
 	tally, err := s.java.Call(n, 0)
 	if err != nil {
@@ -164,7 +164,7 @@ func origin(reply string) (color, version string) {
 	return parts[1], parts[3]
 }
 
-func (s *stage) stats(t *testing.T) javacaller.Tally {
+func (s *testCluster) stats(t *testing.T) javacaller.Tally {
 	t.Helper()
 	stats, err := s.java.LoadStats()
 	if err != nil {
@@ -174,7 +174,7 @@ func (s *stage) stats(t *testing.T) javacaller.Tally {
 }
 
 // lastCall returns the time of the last call in the load that a version of blue has answered.
-func (s *stage) lastCall(t *testing.T, version string) (last time.Time) {
+func (s *testCluster) lastCall(t *testing.T, version string) (last time.Time) {
 	t.Helper()
 	for text, c := range s.stats(t).Replies {
 		if color, v := origin(text); color == "blue" && v == version && c.Last.After(last) {
@@ -189,7 +189,7 @@ func (s *stage) lastCall(t *testing.T, version string) (last time.Time) {
 
 // listedDisabled waits until Nacos contains the records of both blue processes, and checks that
 // they are disabled.
-func (s *stage) listedDisabled(t *testing.T) {
+func (s *testCluster) listedDisabled(t *testing.T) {
 	t.Helper()
 	eventually.True(t, "Nacos lists both blue processes", func() bool {
 		list, err := s.server.AdminList(t.Context(), group, registered)
@@ -212,7 +212,7 @@ func (s *stage) listedDisabled(t *testing.T) {
 
 // shown returns the lists that contained other instances than green ones between two times: the
 // list that was valid at the start, and the lists that were received later.
-func (s *stage) shown(from, to time.Time) (found []string) {
+func (s *testCluster) shown(from, to time.Time) (found []string) {
 	green := map[int]bool{}
 	for _, n := range s.green {
 		green[n.Cfg.Port] = true

@@ -15,8 +15,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// odd contains the state of the special steps in a plan.
-type odd struct {
+// special contains the state of the special steps in a plan.
+type special struct {
 	mu    sync.Mutex
 	gate  chan struct{} // closed by release
 	gated int           // calls that wait at the gate
@@ -46,18 +46,18 @@ func (n *node) step(ctx context.Context, c planned) (string, error) {
 	case "@lost":
 		return n.fanOut(context.Background(), c.arg)
 	case "@stale":
-		return n.fanOut(n.odd.first(ctx), c.arg)
+		return n.fanOut(n.special.first(ctx), c.arg)
 	case "@later":
 		n.leave(ctx, c.arg, func() {})
 	case "@held":
 		n.leave(ctx, c.arg, tracing.FromContext(ctx).Hold())
 	case "@gate":
-		<-n.odd.enterGate()
+		<-n.special.enterGate()
 	case "@wait", "@upto", "@after":
 		return n.wait(ctx, c)
 	case "@fail":
 		most, _ := strconv.Atoi(c.arg)
-		if n.odd.fail(most) {
+		if n.special.fail(most) {
 			return "", triple_protocol.NewError(triple_protocol.CodeUnavailable, errors.New("failing as told"))
 		}
 	default:
@@ -85,7 +85,7 @@ func (n *node) wait(ctx context.Context, c planned) (string, error) {
 }
 
 // first returns the context of the first request that called it.
-func (o *odd) first(ctx context.Context) context.Context {
+func (o *special) first(ctx context.Context) context.Context {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.stale == nil {
@@ -95,21 +95,21 @@ func (o *odd) first(ctx context.Context) context.Context {
 }
 
 // enterGate returns a channel that the next release closes.
-func (o *odd) enterGate() chan struct{} {
+func (o *special) enterGate() chan struct{} {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.gated++
 	return o.gate
 }
 
-func (o *odd) atGate() int {
+func (o *special) atGate() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.gated
 }
 
 // fail reports whether this is one of the first n calls.
-func (o *odd) fail(n int) bool {
+func (o *special) fail(n int) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.fails++
@@ -120,10 +120,10 @@ func (o *odd) fail(n int) bool {
 func (n *node) leave(ctx context.Context, plan string, release func()) {
 	ctx = tracing.Detach(ctx)
 	done := make(chan lateReply, 1)
-	n.odd.mu.Lock()
-	gate := n.odd.gate
-	n.odd.late = append(n.odd.late, done)
-	n.odd.mu.Unlock()
+	n.special.mu.Lock()
+	gate := n.special.gate
+	n.special.late = append(n.special.late, done)
+	n.special.mu.Unlock()
 	go func() {
 		defer release()
 		<-gate
@@ -136,12 +136,12 @@ func (n *node) leave(ctx context.Context, plan string, release func()) {
 // goroutines.
 func (n *node) release(a *answer) {
 	a.Replies, a.Errors = map[string]int{}, map[string]int{}
-	n.odd.mu.Lock()
-	close(n.odd.gate)
-	n.odd.gate, n.odd.gated = make(chan struct{}), 0
-	late := n.odd.late
-	n.odd.late = nil
-	n.odd.mu.Unlock()
+	n.special.mu.Lock()
+	close(n.special.gate)
+	n.special.gate, n.special.gated = make(chan struct{}), 0
+	late := n.special.late
+	n.special.late = nil
+	n.special.mu.Unlock()
 	for _, done := range late {
 		a.count((<-done).unpack())
 	}

@@ -34,9 +34,9 @@ const (
 // modes lists the modes of discovery.
 var modes = []string{dubbotest.Interface, dubbotest.Application}
 
-// stage contains a Java service with two colours, a service with the SDK that calls it, and callers
+// testCluster contains a Java service with two colours, a service with the SDK that calls it, and callers
 // of all kinds.
-type stage struct {
+type testCluster struct {
 	server  *nacos.Server
 	store   *store.Store
 	callers []*caller
@@ -50,9 +50,9 @@ type caller struct {
 	sdk  *dubbotest.Node // nil for a caller without the SDK
 }
 
-func newStage(t *testing.T) *stage {
+func newTestCluster(t *testing.T) *testCluster {
 	t.Helper()
-	s := &stage{server: nacos.Shared(t)}
+	s := &testCluster{server: nacos.Shared(t)}
 	s.openStore(t)
 	for color, port := range map[string]int{"blue": bluePort, "green": greenPort} {
 		javaprovider.Spawn(t, javaprovider.Config{
@@ -86,7 +86,7 @@ func newStage(t *testing.T) *stage {
 }
 
 // goCaller starts a caller without waiting for it.
-func (s *stage) goCaller(t *testing.T, mode string, plain bool) *dubbotest.Node {
+func (s *testCluster) goCaller(t *testing.T, mode string, plain bool) *dubbotest.Node {
 	t.Helper()
 	c := &caller{name: "Go with the SDK by " + mode}
 	n := dubbotest.Spawn(t, dubbotest.Config{
@@ -108,7 +108,7 @@ func (s *stage) goCaller(t *testing.T, mode string, plain bool) *dubbotest.Node 
 	return n
 }
 
-func (s *stage) javaCaller(t *testing.T, mode string) {
+func (s *testCluster) javaCaller(t *testing.T, mode string) {
 	t.Helper()
 	c := &caller{name: "Java by " + mode}
 	java := javacaller.Start(t, javacaller.Config{
@@ -129,7 +129,7 @@ func (s *stage) javaCaller(t *testing.T, mode string) {
 }
 
 // openStore creates the operator's store and the channel.
-func (s *stage) openStore(t *testing.T) {
+func (s *testCluster) openStore(t *testing.T) {
 	t.Helper()
 	n := rulestest.Open(t, s.server.Addr(), rulesGroup)
 	began := time.Now()
@@ -147,7 +147,7 @@ func (s *stage) openStore(t *testing.T) {
 }
 
 // said reports whether an event of control contains all these words.
-func (s *stage) said(words ...string) bool {
+func (s *testCluster) said(words ...string) bool {
 	return slices.ContainsFunc(s.events, func(e string) bool {
 		return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(e, w) })
 	})
@@ -168,7 +168,7 @@ func answered(service string, replies map[string]int) (by sdk.PerColor[int]) {
 type instance = nacos.Instance
 
 // all reports whether a condition is true for both instances under both names.
-func (s *stage) all(t *testing.T, ok func(instance) bool) bool {
+func (s *testCluster) all(t *testing.T, ok func(instance) bool) bool {
 	t.Helper()
 	for _, name := range []string{byIface, stock} {
 		list, err := s.server.AdminList(t.Context(), group, name)
@@ -183,14 +183,14 @@ func (s *stage) all(t *testing.T, ok func(instance) bool) bool {
 }
 
 // guard runs `bluegreen registry guard` for the Java service.
-func (s *stage) guard(t *testing.T) *proc.Process {
+func (s *testCluster) guard(t *testing.T) *proc.Process {
 	t.Helper()
 	return s.command(t, "registry", "guard", stock, "--poll", "250ms", "--record", byIface, "--record", stock,
 		"--blue", fmt.Sprint("127.0.0.1:", bluePort), "--green", fmt.Sprint("127.0.0.1:", greenPort))
 }
 
 // command starts the bluegreen command with the address of the stage's Nacos.
-func (s *stage) command(t *testing.T, args ...string) *proc.Process {
+func (s *testCluster) command(t *testing.T, args ...string) *proc.Process {
 	t.Helper()
 	exe, err := bluegreen.Path()
 	if err != nil {
