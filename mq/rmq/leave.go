@@ -151,7 +151,7 @@ func (m *member) offsets() map[primitive.MessageQueue]offset {
 		case !o.coming:
 			o.next = max(o.next, in.done)
 		}
-		if o.next > 0 {
+		if came || o.next > 0 {
 			all[name] = o
 		}
 	}

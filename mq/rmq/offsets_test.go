@@ -57,3 +57,20 @@ func TestOffsets(t *testing.T) {
 		}
 	}
 }
+
+// A member that leaves waits until the client has completed a handled message, also at offset 0.
+func TestLeaveAwaitsHandledMessage(t *testing.T) {
+	for _, first := range []int64{0, 10} {
+		m := newBareMember(func(context.Context, string, mq.Stamp) (bool, error) { return true, nil })
+		of := primitive.MessageQueue{Topic: "orders"}
+		m.consumer = reporting{at: map[primitive.MessageQueue]progress{of: {count: 1, lowest: first, done: -1}}}
+		msgs, err := m.filter(&hooks.FilterMessageContext{MQ: &of, Msg: batch(&of, first, 1)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.begin(msgs[0])
+		if open, _ := m.describeUncommitted(false); open == "" {
+			t.Errorf("offset %d: got no uncommitted queue, want one", first)
+		}
+	}
+}
