@@ -2,12 +2,14 @@ package certificate
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -24,17 +26,25 @@ type truth struct {
 // clocks differ by minutes.
 func drawCluster(t *rapid.T, doc fleet.Document) []truth {
 	var all []truth
-	sound := rapid.Bool().Draw(t, "all is well")
-	for i := range rapid.IntRange(1, 6).Draw(t, "processes") {
+	// A missing check shows only if its fault is the only one. So most clusters have few faults, and
+	// these come from a uniform source: rapid prefers the ends of a range.
+	faults := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "faults"), rapid.Uint64().Draw(t, "more faults")))
+	oneIn := rapid.SampledFrom([]int{60, 10, 100}).Draw(t, "one fault in")
+	for i := range rapid.IntRange(3, 6).Draw(t, "processes") {
 		skew := time.Duration(rapid.Int64Range(-5*60, 5*60).Draw(t, "skew")) * time.Second
-		// Most processes have no fault, so that some certificates are given.
-		wrong := func(what string) bool { return !sound && rapid.IntRange(0, 24).Draw(t, what) == 0 }
+		wrong := func(what string) bool {
+			if faults.IntN(oneIn) != 0 {
+				return false
+			}
+			t.Logf("process %d: %s", i, what)
+			return true
+		}
 		id := sdk.Identity{
 			Service: rapid.SampledFrom([]string{"order", "payment", "gateway"}).Draw(t, "service"),
 			Color:   rapid.SampledFrom([]sdk.Color{sdk.Blue, sdk.Green}).Draw(t, "color"),
 			Host:    fmt.Sprint("h", i), Boot: fmt.Sprint("b", i), Start: time.Unix(1e9, 0).Add(skew),
 		}
-		if i < 2 && sound { // the services that take over
+		if i < 2 && !wrong("other service") { // the services that take over
 			id.Service, id.Color = []string{"order", "payment"}[i], sdk.Green
 		}
 		ch := sdk.ChannelReport{Channel: doc.Name, Revision: doc.Revision, Hash: doc.Hash, Converged: doc.Revision, Starts: sdk.Both[int64](7)}
@@ -55,7 +65,7 @@ func drawCluster(t *rapid.T, doc fleet.Document) []truth {
 				if !wrong("says nothing") {
 					w := sdk.Work{Kind: kind, Name: "w", Drained: !wrong("not left"), Starts: 4, Revision: doc.Revision}
 					if wrong("old rules") {
-						w.Revision = doc.Revision - 3
+						w.Revision = doc.Revision - 1 - faults.Int64N(3) // the colour is out since the previous revision
 					}
 					if wrong("runs") {
 						w.Running = 1
@@ -159,7 +169,7 @@ func outDoc() (doc fleet.Document, out int64) {
 func TestCheckIsExact(t *testing.T) {
 	doc, out := outDoc()
 	given := 0
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		all := drawCluster(t, doc)
 		blockers := findBlockers(doc, out, all)
 		may := mayCertify(doc, out, all)
@@ -171,7 +181,7 @@ func TestCheckIsExact(t *testing.T) {
 		}
 	})
 	if given == 0 {
-		t.Error("no estate was certified: the test shows nothing")
+		t.Error("no cluster was certified: the test shows nothing")
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if err := flag.Set("rapid.checks", soak.Pick("100", "5000")); err != nil { // for tests with rapid; a flag on the command line has priority
+	if err := flag.Set("rapid.checks", soak.Pick("5000", "100000")); err != nil { // for tests with rapid; a flag on the command line has priority
 		panic(err)
 	}
 	leakcheck.Main(m)
