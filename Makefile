@@ -43,8 +43,8 @@ integration: ## Suites against a real Nacos, RocketMQ and ZooKeeper; needs JDK 1
 	cd integration && $(GO) run ./cmd/suites
 
 soak: ## The long form of all tests: exhaustive models, thousands of schedules; takes hours
-	BLUEGREEN_SOAK=1 $(GO) test -vet=off -timeout 5h ./...
-	BLUEGREEN_SOAK=1 $(GO) test -C benchmarks -timeout 1h ./release
+	BLUEGREEN_SOAK=1 $(GO) test -vet=off -count=1 -timeout 5h ./...
+	BLUEGREEN_SOAK=1 $(GO) test -C benchmarks -count=1 -timeout 1h ./release
 	BLUEGREEN_SOAK=1 $(MAKE) integration
 
 shop: ## A whole release on the built-in servers; ARGS="-fast"

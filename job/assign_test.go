@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
@@ -167,7 +168,7 @@ func TestAssignProperties(t *testing.T) {
 	}
 	for name, holds := range properties {
 		t.Run(name, func(t *testing.T) {
-			rapid.Check(t, func(t *rapid.T) { holds(t, genSpread().Draw(t, "spread")) })
+			property.Check(t, func(t *rapid.T) { holds(t, genSpread().Draw(t, "spread")) })
 		})
 	}
 }

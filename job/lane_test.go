@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -26,7 +27,7 @@ func TestOwnersInLanes(t *testing.T) {
 	}
 	order := map[string][]string{"": {""}, "f-1": {"f-1", "f-0", ""}, "f-0": {"f-0", ""}, "f-2": {""}, "gone": {""}}
 	own := Definition{"@daily", 8}
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var members []Member
 		for i := range rapid.IntRange(0, 12).Draw(t, "members") {
 			m := Member{ID: fmt.Sprint("p", 10+i), Definition: own.String(), Lane: rapid.SampledFrom([]string{"", "", "f-1", "f-0", "f-2"}).Draw(t, "lane")}

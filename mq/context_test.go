@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -143,7 +144,7 @@ func genSelf(t *rapid.T) sdk.Caller {
 
 // These properties of the decisions in a handler hold for every message.
 func TestDecisionsProperties(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		rules, self := genRules(t), genSelf(t)
 		req := sdk.Request{Carried: genCarried(t), Seed: sdk.Seed(rapid.Uint32().Draw(t, "seed"))}
 		before := slices.Clone(req.Carried)

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -66,7 +67,7 @@ func chain(t *rapid.T) []*History {
 // The owner of a message never changes: all histories that know its epoch return the same owner,
 // and all others return Ahead.
 func TestOwnerNeverChanges(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		list := chain(t)
 		text := rapid.SampledFrom([]string{"", "a:b:1", "a:g:3", "b:g:2", "a:b:1~b:g:1", "@f-1#4~a:b:1", "@f-2#4", "@f-1~a:b:1", "not a text"}).Draw(t, "text")
 		sub := rapid.SampledFrom(append(subs, Subscription{"other", "orders"})).Draw(t, "subscription")
@@ -95,7 +96,7 @@ func TestOwnerNeverChanges(t *testing.T) {
 // A message with a stamp of another timeline belongs to the base group, and the result is marked as
 // foreign.
 func TestOwnerOfForeignStamps(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		list := chain(t)
 		last := list[len(list)-1]
 		stamp := last.Stamp("a:b:1~b:g:1")
@@ -110,7 +111,7 @@ func TestOwnerOfForeignStamps(t *testing.T) {
 
 // A history follows all of its predecessors and no other history.
 func TestFollows(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		list := chain(t)
 		last := list[len(list)-1]
 		for i, h := range list {

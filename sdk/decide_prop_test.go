@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 func genColor() *rapid.Generator[Color] { return rapid.SampledFrom([]Color{Neutral, Blue, Green}) }
@@ -60,7 +62,7 @@ func genCaller(t *rapid.T) Caller {
 
 // TestDecideProperties checks the rules that every decision must obey.
 func TestDecideProperties(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		r, caller, trail := genRules(t), genCaller(t), genCarried(t)
 		service := rapid.SampledFrom([]string{"order", "payment", "stock", "mail", "none"}).Draw(t, "service")
 		live := Live(rapid.Uint8Range(0, 7).Draw(t, "live"))
@@ -114,7 +116,7 @@ func checkDecision(t *rapid.T, d Decision, ch *Channel, caller Caller, live Live
 
 // TestRootPinsAll: after the root, no process with the same rules changes a decision.
 func TestRootPinsAll(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		r := genRules(t)
 		req := Request{Seed: Seed(rapid.Uint32().Draw(t, "seed"))}
 		trail := r.DecideRoot(Caller{Service: "gateway"}, req, nil)
@@ -146,7 +148,7 @@ func TestRootPinsAll(t *testing.T) {
 // TestArriveKeepsToOwnColor: after a request has reached a coloured process of a channel, all its
 // further calls in the channel use that colour.
 func TestArriveKeepsToOwnColor(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		r, caller, trail := genRules(t), genCaller(t), genCarried(t)
 		below := r.Arrive(caller, Request{Carried: trail, Seed: 7}, nil)
 		seen := map[string]bool{}
@@ -171,7 +173,7 @@ func TestArriveKeepsToOwnColor(t *testing.T) {
 }
 
 func TestGrowingShareOnlyAdds(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		total := rapid.IntRange(1, 10_000).Draw(t, "total")
 		small := rapid.IntRange(0, total).Draw(t, "small")
 		large := rapid.IntRange(small, total).Draw(t, "large")

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
@@ -233,7 +234,7 @@ func TestShortlistChangesNothing(t *testing.T) {
 		return in
 	})
 	shortened := 0
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var rules []EntryRule
 		for i := range rapid.IntRange(1, 12).Draw(t, "rules") {
 			rules = append(rules, EntryRule{

@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 func TestSlots(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		d := time.Duration(rapid.Int64Range(0, int64(time.Hour)).Draw(t, "d"))
 		if b := bound(slot(d)); b <= d || b > d+d/4+5*time.Microsecond {
 			t.Fatalf("%v is in the slot below %v", d, b)
@@ -26,7 +28,7 @@ func TestSlots(t *testing.T) {
 }
 
 func TestP99(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		all := rapid.SliceOfN(rapid.Int64Range(0, int64(time.Minute)), 1, 600).Draw(t, "all")
 		var l latencies
 		for _, d := range all {

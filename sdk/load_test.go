@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 func TestMeter(t *testing.T) {
@@ -70,7 +72,7 @@ func TestMeterRestartsWithNewRules(t *testing.T) {
 
 // The mean load never exceeds the peak. The calculation of headroom requires this.
 func TestPeakIsAtLeastTheMean(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		m, n, revision := &meter{}, counts{}, int64(1)
 		m.restart(n)
 		for range rapid.IntRange(1, 200).Draw(t, "looks") {

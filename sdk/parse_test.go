@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 const goodDocument = `apiVersion: bluegreen/v1
@@ -184,7 +186,7 @@ func TestIndexProblemsAreStable(t *testing.T) {
 
 // TestRoundTrip: a rendered document parses strictly to the same value and renders identically.
 func TestRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		ch := genChannel("shop").Draw(t, "channel")
 		ch.Requires = append([]string{}, ch.Requires...)
 		if rapid.Bool().Draw(t, "published") {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 // TestOneServiceTwoChannels: the owner of the service depends on the documents, not on the order
@@ -19,7 +21,7 @@ func TestOneServiceTwoChannels(t *testing.T) {
 		"c": document(t, channel(named("c", "order"), idle)),
 		"d": document(t, channel(named("d", "order", "payment"))),
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		owner := rapid.SampledFrom([]string{"", "a", "b", "c", "d", "nobody"}).Draw(t, "owner")
 		ix := indexOf(1, map[string]int64{"a": 1, "b": 1, "c": 1, "d": 1})
 		if owner != "" {
@@ -64,7 +66,7 @@ func TestOneServiceTwoChannels(t *testing.T) {
 // TestRevisionsOnlyGrow: for any order of documents, the followed revision never decreases, and
 // the client ends with the newest valid document.
 func TestRevisionsOnlyGrow(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		s := newRuleState(nil)
 		s.setIndex("apiVersion: bluegreen/v1\nrevision: 1\nchannels: {shop: 1}\n")
 		newest, have := int64(0), int64(0)

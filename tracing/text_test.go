@@ -11,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/baggage"
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -150,7 +151,7 @@ func decisions() *rapid.Generator[[]sdk.Decision] {
 }
 
 func TestTextRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		in := decisions().Draw(t, "decisions")
 		seed := sdk.Seed(rapid.Uint32().Draw(t, "seed"))
 		lane := rapid.StringMatching(`([a-z0-9][a-z0-9._-]{0,31})?`).Draw(t, "lane")
@@ -205,7 +206,7 @@ func carriersKeep(t *rapid.T, text string) {
 
 // If a carrier truncates a text, decisions can be lost, but no colour changes.
 func TestCutTextNeverChangesAColour(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		text := string(tracing.Append(nil, "f-10", 4711, decisions().Draw(t, "decisions")))
 		_, _, whole, _ := tracing.Parse(text, nil)
 		for i := range text {

@@ -29,7 +29,7 @@ func TestPlan(t *testing.T) {
 			}
 		}
 		if strings.Contains(out, "as far as the file says") {
-			t.Errorf("the estate was not looked at:\n%s", out)
+			t.Errorf("the preview has not read the running processes:\n%s", out)
 		}
 		if out := d.must("plan --offline " + file); !strings.Contains(out, "as far as the file says: --offline") {
 			t.Errorf("got\n%s", out)

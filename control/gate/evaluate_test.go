@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -51,7 +52,7 @@ func TestTotal(t *testing.T) {
 // A better score of one member never makes the total worse.
 func TestTotalIsMonotonic(t *testing.T) {
 	rank := map[Verdict]int{Fails: 0, Passes: 1}
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		s := &plan.Score{Floor: rapid.Float64Range(0.01, 1).Draw(t, "floor")}
 		var answers []Answer
 		for range rapid.IntRange(1, 5).Draw(t, "members") {
@@ -128,7 +129,7 @@ func TestHeadroom(t *testing.T) {
 // If both colours have the same number of processes, one colour can take all traffic, because the
 // highest load of a process is never below the mean.
 func TestHeadroomRefusesNoEvenPair(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var reports []sdk.Report
 		for range rapid.IntRange(1, 6).Draw(t, "pairs") {
 			for _, c := range sdk.Colors {

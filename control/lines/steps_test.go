@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
@@ -118,7 +119,7 @@ func TestStepExceedsFollowedRevision(t *testing.T) {
 // After any sequence of steps, the document is valid and each unit has a set. A refused step
 // changes nothing. No step removes a set that new units take.
 func TestStepsInAnyOrder(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		l := newLine("spark", set("a"))
 		l.Revision = 1
 		for range rapid.IntRange(1, 20).Draw(t, "steps") {

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -280,7 +281,7 @@ func (e *publishModel) covered(boot string, upTo int64, color sdk.Color) bool {
 // once, or takes a colour out before the other one can replace it. Processes may restart and
 // disappear at any time.
 func TestEveryPublishIsLegal(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		ctx := context.Background()
 		e := &publishModel{t: t, memory: NewMemory(), agents: map[string]*sdk.Report{}, held: map[string][]int64{}}
 		s := New(e.memory, WithAuthor("test"))

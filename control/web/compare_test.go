@@ -12,6 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -94,7 +95,7 @@ func TestComparison(t *testing.T) {
 
 // The history is bounded and covers the whole release evenly, however long the release takes.
 func TestHistoryCoversTheRelease(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var h history
 		begin, taken := time.Unix(0, 0), time.Time{}
 		now, end := begin, begin.Add(time.Duration(rapid.IntRange(60, 200_000).Draw(t, "seconds"))*time.Second)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 func TestAdvise(t *testing.T) {
@@ -39,7 +41,7 @@ func TestAdvise(t *testing.T) {
 }
 
 func TestAdviseJitterIsMonotone(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(0, 20000).Draw(t, "records")
 		more := n + rapid.IntRange(0, 5000).Draw(t, "more")
 		limit := rapid.Float64Range(0.1, 3000).Draw(t, "limit")

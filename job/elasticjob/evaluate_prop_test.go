@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -115,7 +116,7 @@ func (m *model) available() (n int) {
 }
 
 func TestEvaluateProperties(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		cfg := testConfig(t)
 		m := &model{byHand: map[string]bool{}, s: &snapshot{
 			Config:  &jobConfig{MonitorExecution: true, Failover: rapid.Bool().Draw(t, "failover")},

@@ -11,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -141,7 +142,7 @@ func travelled(msg *primitive.Message) map[string]string {
 // not set.
 func TestPropertiesArrive(t *testing.T) {
 	tracer, h := newTracer(t, "web", channel("a", 50, "stock")), history(t, oneEpoch)
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		set := odd(rapid.MapOfN(rapid.StringMatching(`[a-z\x01\x02-]{1,8}`), rapid.StringMatching(`[a-z\x01\x02 =%-]{0,20}`), 0, 5).Draw(t, "set"))
 		delete(set, tracing.Key)
 		msg := message()

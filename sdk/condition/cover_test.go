@@ -7,6 +7,8 @@ import (
 
 	"gopkg.in/yaml.v3"
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 func TestImplies(t *testing.T) {
@@ -121,7 +123,7 @@ func TestImpliesAndNeverAreSound(t *testing.T) {
 		return all
 	}
 	implied, never := 0, 0
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		conditions := rapid.SliceOfN(small(1), 20, 20).Draw(t, "conditions")
 		these, others := make([][]bool, len(conditions)), make([][]bool, len(conditions))
 		for i, c := range conditions {

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
@@ -64,7 +65,7 @@ func TestChoose(t *testing.T) {
 
 // An increased percentage keeps every tenant on the current set, for any steps.
 func TestGrowthKeepsTenants(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		less := float64(rapid.IntRange(0, 100_00).Draw(t, "less")) / 100
 		more := float64(rapid.IntRange(int(math.Round(less*100)), 100_00).Draw(t, "more")) / 100
 		tenant := rapid.String().Draw(t, "tenant")

@@ -16,6 +16,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -101,7 +102,7 @@ func metadataUnits(m map[string]string) (n int) {
 }
 
 func TestReportRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		want := drawReport(t)
 		least := rapid.IntRange(0, 8).Draw(t, "least")
 		parts, err := encode(&want, least)

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -136,7 +137,7 @@ func request(t *rapid.T) (spans []Span, corrected int) {
 // Any order of spans, and missing spans, cause no crossing without a reason. If all spans are
 // present, each corrected call is found.
 func TestOrderAndLoss(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		spans, corrected := request(t)
 		found, s := check(spans)
 		n := 0

@@ -8,8 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/bluegreen-go/bluegreen/internal/input/internal/seed"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
@@ -43,8 +43,7 @@ func TestHostPorts(t *testing.T) {
 
 // TestReadsPrintedForm: parsing a printed address returns the same address.
 func TestReadsPrintedForm(t *testing.T) {
-	seed.Fix(t)
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var want []Address
 		var texts []string
 		for range rapid.IntRange(1, 4).Draw(t, "servers") {

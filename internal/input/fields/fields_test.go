@@ -10,7 +10,7 @@ import (
 	"gopkg.in/yaml.v3"
 	"pgregory.net/rapid"
 
-	"github.com/bluegreen-go/bluegreen/internal/input/internal/seed"
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 // sample has a field of each kind.
@@ -111,8 +111,7 @@ func TestAnchors(t *testing.T) {
 
 // TestReadsWrittenForms: a value that is printed and read again stays the same.
 func TestReadsWrittenForms(t *testing.T) {
-	seed.Fix(t)
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		text := rapid.StringMatching(`[a-z0-9:,，%"' .-]{0,12}`)
 		want := &sample{
 			Name: strings.TrimSpace(text.Draw(t, "name")), Note: text.Draw(t, "note"), Hold: time.Duration(rapid.Int64Range(-1e15, 1e15).Draw(t, "hold")),

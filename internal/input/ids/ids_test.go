@@ -11,8 +11,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"pgregory.net/rapid"
 
-	"github.com/bluegreen-go/bluegreen/internal/input/internal/seed"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
@@ -103,8 +103,7 @@ func TestEncodings(t *testing.T) {
 // TestReadsWrittenForms: reading returns the same IDs for each format in which a list can be
 // saved.
 func TestReadsWrittenForms(t *testing.T) {
-	seed.Fix(t)
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		id := rapid.StringMatching(`[a-z]{0,3}[0-9]{1,12}(@[a-z]{1,5})?`).Filter(func(s string) bool { return !rounded.MatchString(s) })
 		want := rapid.SliceOfN(id, 2, 20).Draw(t, "ids")
 		if got, err := Read([]byte((&List{IDs: want}).Text()), ""); err != nil || !slices.Equal(got.IDs, want) {

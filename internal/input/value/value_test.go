@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/bluegreen-go/bluegreen/internal/input/internal/seed"
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 func TestDuration(t *testing.T) {
@@ -109,8 +109,7 @@ func TestLists(t *testing.T) {
 
 // TestListKeepsItems: quoted items stay unchanged, for any content.
 func TestListKeepsItems(t *testing.T) {
-	seed.Fix(t)
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		items := rapid.SliceOf(rapid.StringN(1, 8, -1)).Draw(t, "items")
 		quoted := make([]string, len(items))
 		for i, item := range items {

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 // odds returns the probability of each position according to the cells of the table.
@@ -21,7 +23,7 @@ func (t *Table) odds() []float64 {
 }
 
 func TestOddsAreTheWeights(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOfN(rapid.OneOf(rapid.Int64Range(-1, 3), rapid.Int64Range(0, 10_000), rapid.Just(int64(math.MaxInt64))), 1, 200).Draw(t, "weights")
 		counted, total := weigh(weights), 0.0
 		for _, w := range counted {

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -20,7 +21,7 @@ func TestRememberedAnswersAreRight(t *testing.T) {
 			all = append(all, rules(ch))
 		}
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		instances := rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"order/blue/1", "order/blue/2", "order/green/1", "order//1", "stock/blue/1"}), 1, 5, rapid.ID[string]).Draw(t, "instances")
 		v := New(instances, classify)
 		color := rapid.SampledFrom([]sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green})

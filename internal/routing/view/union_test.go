@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -63,7 +64,7 @@ func TestUnionFollowsTheRules(t *testing.T) {
 // channel have live instances of the decided colour, the call may go to exactly these instances,
 // whichever service they belong to.
 func TestPickTakesEveryInstanceOfTheColour(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		color := rapid.SampledFrom([]string{"", "blue", "green"})
 		service := rapid.SampledFrom([]string{"order", "payment", "cart", "legacy", ""})
 		var list []string

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -124,7 +125,7 @@ func TestBlind(t *testing.T) {
 // TestPickNeverStrands checks invariant I6: if the list contains an instance, a call has an
 // instance to go to, unless the channel's own policy refuses it.
 func TestPickNeverStrands(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		color := rapid.SampledFrom([]string{"", "blue", "green"})
 		service := rapid.SampledFrom([]string{"order", "stock", "legacy"})
 		var list []string

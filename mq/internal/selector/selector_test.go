@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/sql92"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -80,7 +81,7 @@ func drawText(t *rapid.T) string {
 // message and for every history at the time of the join, and it remains true when the history
 // grows.
 func TestExpressionHoldsForOwned(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		all := drawHistories(t)
 		joined := all[rapid.IntRange(0, len(all)-1).Draw(t, "joined")]
 		judge := all[rapid.IntRange(0, len(all)-1).Draw(t, "judge")]

@@ -16,6 +16,8 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"pgregory.net/rapid"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 // servers returns instances at ports from..from+n-1.
@@ -37,7 +39,7 @@ func asking(args ...any) base.Invocation {
 func TestConsistentHashPicksFromTheList(t *testing.T) {
 	all := servers(2000, 12)
 	lb := &ConsistentHash{}
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		list := rapid.SliceOfNDistinct(rapid.IntRange(0, len(all)-1), 1, len(all), rapid.ID[int]).Draw(t, "list")
 		key := rapid.String().Draw(t, "key")
 		var given []base.Invoker

@@ -11,12 +11,13 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
 // In whatever order messages end, all messages before the offset of done are completed, and the
 // offset is the highest possible one.
 func TestProgress(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		p := startAt(10, 10)
 		over := map[int64]bool{}
 		var open []int64
