@@ -56,8 +56,8 @@ func prepareMessages(ctx context.Context, admin *rmq.Admin) error {
 
 // handOver migrates the subscribers in the shop's channel to one group for each colour, while
 // messages are sent. `bluegreen mq prepare shop` and `bluegreen mq commit shop` do the same.
-func handOver(ctx context.Context, estate handover.Estate, brokers handover.Broker, tell func(handover.Event)) error {
-	h := handover.New(estate, brokers, handover.WithTimeout(waitLimit), handover.WithPoll(pollEvery), handover.WithObserver(tell))
+func handOver(ctx context.Context, rules handover.Estate, brokers handover.Broker, tell func(handover.Event)) error {
+	h := handover.New(rules, brokers, handover.WithTimeout(waitLimit), handover.WithPoll(pollEvery), handover.WithObserver(tell))
 	channel := handover.Target{Channel: shop}
 	if _, err := h.Prepare(ctx, channel); err != nil {
 		return err

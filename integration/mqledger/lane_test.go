@@ -21,7 +21,7 @@ import (
 func testLane(t *testing.T, names []string) {
 	sub := mq.Subscription{Group: "feature", Topic: "feature"}
 	admin, rules := newAdmin(t, names), store.NewMemory()
-	estate := store.New(rules, store.WithTimeout(eventually.Limit))
+	operator := store.New(rules, store.WithTimeout(eventually.Limit))
 	do(t, admin.EnsureTopic(t.Context(), sub.Topic, queues))
 	do(t, admin.EnsureGroup(t.Context(), sub.Group))
 	everybody, lane := &arrivals{groups: map[string][]string{}}, &arrivals{groups: map[string][]string{}}
@@ -31,12 +31,12 @@ func testLane(t *testing.T, names []string) {
 		all, err := rules.Agents(t.Context())
 		return err == nil && len(all) == 2 && len(all[0].Messages.Consumers)+len(all[1].Messages.Consumers) == 2
 	})
-	desk := handover.New(estate, admin, handover.WithTimeout(eventually.Limit), handover.WithPoll(200*time.Millisecond), handover.WithSettle(time.Second))
+	migrator := handover.New(operator, admin, handover.WithTimeout(eventually.Limit), handover.WithPoll(200*time.Millisecond), handover.WithSettle(time.Second))
 	p := startProducer(t, names, "lane")
 	for round := range 2 {
-		_, err := estate.SetLane(t.Context(), "f-1", sdk.Lane{Services: []string{service}})
+		_, err := operator.SetLane(t.Context(), "f-1", sdk.Lane{Services: []string{service}})
 		do(t, err)
-		do(t, desk.Lanes(t.Context()))
+		do(t, migrator.Lanes(t.Context()))
 		eventually.True(t, "the lane's process alone runs its group", func() bool {
 			g, err := admin.LookLane(t.Context(), "f-1", sub)
 			return err == nil && len(g.Members) == 1 && g.Members[0].Lane == "f-1"
@@ -57,9 +57,9 @@ func testLane(t *testing.T, names []string) {
 			m.WithProperty(tracing.Key, "@f-1#7")
 			send(t, p, m)
 		}
-		do(t, estate.CloseLane(t.Context(), "f-1"))
-		do(t, desk.Lanes(t.Context()))
-		do(t, desk.EndLane(t.Context(), "f-1"))
+		do(t, operator.CloseLane(t.Context(), "f-1"))
+		do(t, migrator.Lanes(t.Context()))
+		do(t, migrator.EndLane(t.Context(), "f-1"))
 		if g, err := admin.LookLane(t.Context(), "f-1", sub); err != nil || len(g.Missing) != 1 || len(g.Retries) > 0 || !g.Queues[0].Unread {
 			t.Errorf("%+v, %v: want nothing left of the lane", g, err)
 		}

@@ -65,9 +65,9 @@ type Handover struct {
 	cfg     config
 }
 
-// New returns a Handover for the estate and the brokers.
-func New(estate Estate, broker Broker, opts ...Option) *Handover {
-	return &Handover{estate, broker, newConfig(opts)}
+// New returns a Handover for the rules and the brokers.
+func New(rules Estate, broker Broker, opts ...Option) *Handover {
+	return &Handover{rules, broker, newConfig(opts)}
 }
 
 // view is a snapshot of the rules, the history and the reports.

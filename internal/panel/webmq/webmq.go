@@ -19,9 +19,9 @@ import (
 // List returns a function for [web.WithMessages]. The function returns the subscriptions of all
 // channels, each one once. If some channels cannot be read, it returns the subscriptions of the
 // others together with an error.
-func List(estate handover.Estate, brokers handover.Broker) func(context.Context) ([]web.Subscription, error) {
+func List(rules handover.Estate, brokers handover.Broker) func(context.Context) ([]web.Subscription, error) {
 	return func(ctx context.Context) ([]web.Subscription, error) {
-		once := readOnce(ctx, estate)
+		once := readOnce(ctx, rules)
 		r, err := once.Rules(ctx)
 		if err != nil {
 			return nil, err
@@ -30,7 +30,7 @@ func List(estate handover.Estate, brokers handover.Broker) func(context.Context)
 	}
 }
 
-// reading reads the common data of an estate only once for all channels.
+// reading reads the common data of a store only once for all channels.
 type reading struct {
 	handover.Estate
 

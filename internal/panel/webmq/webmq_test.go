@@ -40,7 +40,7 @@ func TestSubscription(t *testing.T) {
 	}
 }
 
-// counted counts how often an estate is read.
+// counted counts how often a store is read.
 type counted struct {
 	*store.Store
 
