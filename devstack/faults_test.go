@@ -21,6 +21,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
 )
 
 const (
@@ -51,11 +52,7 @@ func namingClient(t testing.TB, srv *devstack.Server, labels map[string]string) 
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { naming.OneByOne(c.CloseClient) })
-	// The client library repeats its registrations once after the first connect, in the background.
-	// There is no signal when this is done, and it may restore an older value. A short time without
-	// registrations keeps this effect out of the tests.
-	idle := 0
-	eventually.True(t, "a quiet moment", func() bool { idle++; return idle > 10 })
+	namingtest.AwaitRedo(c)
 	return c
 }
 

@@ -63,6 +63,28 @@ func (s *seen) has(content string) bool {
 	return slices.Contains(s.all, content)
 }
 
+// awaitPush waits until watchers have received the current content of "doc"; "" is its deletion.
+// nacos-sdk-go can lose a push, see [Nacos.Watch], so the server repeats the change every second.
+func awaitPush(t *testing.T, srv *devstack.Server, content string, received func() bool) {
+	t.Helper()
+	pushed := time.Now()
+	eventually.True(t, fmt.Sprintf("watchers receive %q", content), func() bool {
+		if time.Since(pushed) > time.Second {
+			pushed = time.Now()
+			err := srv.Publish(sdk.Group, "doc", "in between")
+			if content == "" {
+				srv.RemoveConfig(sdk.Group, "doc")
+			} else {
+				err = errors.Join(err, srv.Publish(sdk.Group, "doc", content))
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		return received()
+	})
+}
+
 func TestPublishLoadWatch(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
@@ -80,7 +102,7 @@ func TestPublishLoadWatch(t *testing.T) {
 	if err := n.Publish(ctx, "doc", "one", ""); err != nil {
 		t.Fatal(err)
 	}
-	eventually.True(t, "both watchers see one", func() bool { return first.has("one") && second.has("one") })
+	awaitPush(t, srv, "one", func() bool { return first.has("one") && second.has("one") })
 	if got, err := n.Load(ctx, "doc"); got != "one" || err != nil {
 		t.Fatalf("Load = %q, %v, want one", got, err)
 	}
@@ -88,7 +110,7 @@ func TestPublishLoadWatch(t *testing.T) {
 	if err := n.Publish(ctx, "doc", "two", "one"); err != nil {
 		t.Fatal(err)
 	}
-	eventually.True(t, "the second watcher sees two", func() bool { return second.has("two") })
+	awaitPush(t, srv, "two", func() bool { return second.has("two") })
 	if first.has("two") {
 		t.Error("a stopped watcher was called")
 	}
@@ -96,7 +118,7 @@ func TestPublishLoadWatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	srv.RemoveConfig(sdk.Group, "doc")
-	eventually.True(t, "a watcher that came back sees the deletion", func() bool { return first.has("") })
+	awaitPush(t, srv, "", func() bool { return first.has("") })
 }
 
 func TestPublishConflicts(t *testing.T) {

@@ -32,6 +32,7 @@ func startT(t testing.TB, opts Options) *Server {
 
 // rawClient uses the protocol without the client library.
 type rawClient struct {
+	conn   *grpc.ClientConn
 	t      testing.TB
 	unary  nacosgrpc.RequestClient
 	stream grpc.BidiStreamingClient[nacosgrpc.Payload, nacosgrpc.Payload]
@@ -50,7 +51,7 @@ func dial(t testing.TB, addr string, setup map[string]any, read bool) *rawClient
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &rawClient{t: t, unary: nacosgrpc.NewRequestClient(cc), ended: make(chan struct{})}
+	c := &rawClient{t: t, conn: cc, unary: nacosgrpc.NewRequestClient(cc), ended: make(chan struct{})}
 	if c.stream, err = nacosgrpc.NewBiRequestStreamClient(cc).RequestBiStream(ctx); err != nil {
 		cancel()
 		t.Fatal(err)

@@ -248,6 +248,7 @@ func TestCloseEndsEverything(t *testing.T) {
 	}
 	for _, c := range clients {
 		<-c.ended
+		_ = c.conn.Close() // otherwise the client may try to connect again
 	}
 	if err := s.Restart(0); err != ErrClosed { //nolint:errorlint // the value itself is promised
 		t.Errorf("restart after close: got %v, want %v", err, ErrClosed)
@@ -256,8 +257,7 @@ func TestCloseEndsEverything(t *testing.T) {
 		_ = c.Close()
 		t.Error("the port is still open after Close")
 	}
-	leakcheck.None(t, before, goleak.IgnoreAnyFunction("google.golang.org/grpc.(*ClientConn).Connect"),
-		goleak.IgnoreAnyFunction("google.golang.org/grpc/internal/grpcsync.(*CallbackSerializer).run"))
+	leakcheck.None(t, before)
 }
 
 func TestWritesThatFailAreJournaled(t *testing.T) {

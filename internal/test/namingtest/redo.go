@@ -1,0 +1,32 @@
+package namingtest
+
+import (
+	"reflect"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
+	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc"
+)
+
+// AwaitRedo blocks until a new client has handled its first connect.
+//
+// After each connect, nacos-sdk-go v2.3.5 repeats all registrations in the background. If that
+// goroutine is late, it restores a value that the test has already replaced. The library has no
+// signal for its end, so AwaitRedo queues events without an effect behind the connect.
+func AwaitRedo(client naming_client.INamingClient) {
+	proxy := field[any](field[any](client, "serviceProxy"), "grpcClientProxy")
+	connection := field[rpc.IRpcClient](proxy, "rpcClient").GetRpcClient()
+	if !connection.IsRunning() {
+		return
+	}
+	events := field[chan rpc.ConnectionEvent](connection, "eventChan")
+	for range cap(events) + 1 {
+		events <- rpc.ConnectionEvent{}
+	}
+}
+
+// field returns an unexported field of the struct behind a pointer.
+func field[T any](pointer any, name string) T {
+	f := reflect.ValueOf(pointer).Elem().FieldByName(name)
+	value, _ := reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem().Interface().(T)
+	return value
+}
