@@ -186,7 +186,7 @@ func (n *Naming) register(r *record) (bool, error) {
 		n.mu.Unlock()
 		ok, err = true, nil
 	case err == nil && !ok:
-		err = fmt.Errorf("service %q, metadata of %d characters: %w", r.service, size(r.params(n.id, want)[0].Metadata), ErrRefused)
+		err = refusal(r.service, r.params(n.id, want)[0])
 		n.log.Error("bluegreen: registration refused", "error", err)
 	}
 	if err == nil { // control now expects the registry to list this process
