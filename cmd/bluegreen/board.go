@@ -201,7 +201,7 @@ func boardLine(b *view.Board) string {
 	if rec := b.Release; rec != nil {
 		parts = append(parts, releaseLine(b, false))
 		if needsPerson(rec.State.Status) {
-			parts = append(parts, fmt.Sprintf("a person may say %s", inputs(rec.Legal())))
+			parts = append(parts, fmt.Sprintf("possible commands: %s", inputs(rec.Legal())))
 		}
 		if b.Unattended != "" {
 			parts = append(parts, "problem: "+b.Unattended)
@@ -255,7 +255,7 @@ func writeBoard(out io.Writer, b *view.Board, all bool) {
 			fmt.Fprintf(out, "problem: %s\n", b.Unattended)
 		}
 		if next := rec.Legal(); len(next) > 0 {
-			fmt.Fprintf(out, "a person may say %s\n", inputs(next))
+			fmt.Fprintf(out, "possible commands: %s\n", inputs(next))
 		}
 		if gates := rec.Gates(); len(gates) > 0 && !rec.State.Over() {
 			fmt.Fprintf(out, "gates of the step: %s\n", strings.Join(gates, ", "))

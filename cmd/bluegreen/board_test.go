@@ -100,7 +100,7 @@ func (w watched) isLines(t *testing.T) {
 	}
 	for _, want := range []string{
 		"blue 10% consuming, green 90% full; converged 5 of 5; r1 is holding, step 6 of 15: share blue=1 green=9\n",
-		"r1 is waiting, step 3 of 15: deploy to blue by hand; a person may say promote, pause, abort",
+		"r1 is waiting, step 3 of 15: deploy to blue by hand; possible commands: promote, pause, abort",
 		"checkout: idle, revision ",
 		"r1 is completed\n",
 	} {

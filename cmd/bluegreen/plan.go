@@ -166,7 +166,7 @@ func (a *app) showRelease(rec *run.Record, attended error) error {
 			a.printf("problem: %s\n", problem)
 		}
 		if next := rec.Legal(); len(next) > 0 {
-			a.printf("a person may: %s\n", next)
+			a.printf("possible commands: %s\n", inputs(next))
 		}
 		writeSteps(a.streams.Out, rec.Machine().Steps(rec.State), rec.State.At, true)
 		if rec.State.Over() {

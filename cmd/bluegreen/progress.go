@@ -154,7 +154,7 @@ func (p *pulse) event(e store.Event) {
 func (p *pulse) release(c run.Change) {
 	what := fmt.Sprintf("the release is %s", c.Status)
 	if needsPerson(c.Status) {
-		what += "; a person has to say something, see bluegreen status"
+		what += "; an operator must act, see bluegreen status"
 	}
 	p.at(what, 0)
 }

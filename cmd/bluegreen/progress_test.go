@@ -36,7 +36,7 @@ func TestPulse(t *testing.T) {
 … waiting for converged at revision 7, 3 hold it (1m0s)
 … waiting for converged at revision 7, 3 hold it (1m30s)
 … quiet (1s of 10s)
-… the release is failed; a person has to say something, see bluegreen status (1s)
+… the release is failed; an operator must act, see bluegreen status (1s)
 `
 		if got := out.String(); got != want {
 			t.Errorf("got\n%swant\n%s", got, want)

@@ -119,7 +119,7 @@ func writeStatus(out io.Writer, st *store.Status) {
 	writeColors(out, st)
 	writeProcesses(out, st)
 	if len(st.Holds) > 0 {
-		fmt.Fprintln(out, "\nA wait would be held by")
+		fmt.Fprintln(out, "\nBlockers of the next step")
 		for _, h := range st.Holds {
 			fmt.Fprintln(out, "  ✗", h)
 		}

@@ -100,7 +100,7 @@ func deployRisks(p *plan.Plan, e Estate) (found []Risk) {
 // instances.
 func plainRisks(p *plan.Plan) []Risk {
 	found := []Risk{{"", fmt.Sprintf("callers without the SDK that read only an instance's weight, not its metadata, send up to %s of their calls to %s between its opening and its first share: no instance weighs less than 1 of 100",
-		percentOf(1, full+1), p.First), "put the SDK into them, or see full-weight in docs/registry.md"}}
+		percentOf(1, full+1), p.First), "put the SDK into them, or see WithFullWeight in docs/registry.md"}}
 	steps := 0
 	var off []string
 	for _, s := range p.Steps() {

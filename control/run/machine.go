@@ -245,7 +245,7 @@ func (m *Machine) abort(s State, in Input, refuse refusal) (State, error) {
 			s.Status = Failed
 			return s, nil
 		}
-		return refuse("%s has no old code any more", m.plan.First.Other())
+		return refuse("the deployment of %s has begun; finish this release, then release the old version", m.plan.First.Other())
 	}
 	return State{Status: Aborting, At: s.At, Back: s.Back, Deployed: s.Deployed}, nil
 }
