@@ -27,6 +27,6 @@ func AwaitRedo(client naming_client.INamingClient) {
 // field returns an unexported field of the struct behind a pointer.
 func field[T any](pointer any, name string) T {
 	f := reflect.ValueOf(pointer).Elem().FieldByName(name)
-	value, _ := reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem().Interface().(T)
+	value, _ := reflect.TypeAssert[T](reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem())
 	return value
 }
