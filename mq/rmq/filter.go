@@ -7,6 +7,11 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 )
 
+// confirmOnly is the BornHost of a message that filter returns only to advance the offset. The mark
+// is on the message, because a rebalance can replace the state of its pull. A producer cannot set
+// it: the client formats BornHost from an IP address and a port.
+const confirmOnly = "bluegreen: confirm only"
+
 func filters(f hooks.FilterMessageHook) []hooks.FilterMessageHook {
 	return []hooks.FilterMessageHook{f}
 }
@@ -34,11 +39,11 @@ func (m *member) filter(c *hooks.FilterMessageContext) ([]*primitive.MessageExt,
 	if len(own) > 0 {
 		own = m.userHooks(c, own)
 	}
-	isOwn := len(own) > 0 && own[len(own)-1] == last
-	if !isOwn {
+	if len(own) == 0 || own[len(own)-1] != last {
+		last.BornHost = confirmOnly
 		own = append(own, last)
 	}
-	if !m.letIn(c.MQ, last.QueueOffset, !isOwn) {
+	if !m.letIn(c.MQ, last.QueueOffset) {
 		<-m.released
 		return nil, nil
 	}
@@ -76,13 +81,13 @@ func (m *member) arrived(of *primitive.MessageQueue, first int64) {
 		if q.now != nil {
 			q.before = q.now
 		}
-		q.now = &pull{of: of, first: first, last: -1, begun: -1, started: -1, kept: map[int64]struct{}{}}
+		q.now = &pull{of: of, first: first, last: -1, begun: -1, started: -1}
 	}
 }
 
 // letIn records the last message that a pull passes to the client. It returns false if the member
 // leaves; no further messages may be passed then.
-func (m *member) letIn(of *primitive.MessageQueue, last int64, keep bool) bool {
+func (m *member) letIn(of *primitive.MessageQueue, last int64) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.gated {
@@ -93,9 +98,6 @@ func (m *member) letIn(of *primitive.MessageQueue, last int64, keep bool) bool {
 		return true // the queue was lost twice in the meantime; begin decides on its messages again
 	}
 	p.last = last
-	if keep { // also for a lost queue: the client may not have noticed the loss yet
-		p.kept[last] = struct{}{}
-	}
 	return true
 }
 

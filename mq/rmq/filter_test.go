@@ -215,3 +215,22 @@ func TestHandleUnexpected(t *testing.T) {
 		}
 	}
 }
+
+// A foreign message is not handled if answers to pulls from before a rebalance arrive late.
+func TestForeignMessageAfterLatePulls(t *testing.T) {
+	m := newBareMember(func(context.Context, string, mq.Stamp) (bool, error) { return false, nil })
+	var current, old, older primitive.MessageQueue // the client's pointers to the same queue
+	var passed []*primitive.MessageExt
+	for i, of := range []*primitive.MessageQueue{&current, &old, &current, &old, &older, &current} {
+		msgs, err := m.filter(&hooks.FilterMessageContext{MQ: of, Msg: batch(of, int64(i), 1)})
+		if err != nil || len(msgs) != 1 {
+			t.Fatalf("pull %d: got %d messages, %v, want one", i, len(msgs), err)
+		}
+		passed = append(passed, msgs...)
+	}
+	for i, msg := range passed {
+		if got := m.begin(msg); got != confirm {
+			t.Errorf("message of pull %d: got verdict %d, want confirm", i, got)
+		}
+	}
+}

@@ -47,7 +47,6 @@ type pull struct {
 	last    int64                   // offset of the last message that filter returned; -1: none
 	begun   int64                   // highest offset that reached intercept; -1: none
 	started int64                   // highest offset that the handler received; -1: none
-	kept    map[int64]struct{}      // messages that filter returned only to advance the offset
 }
 
 // client contains the used methods of the client's consumer.
@@ -138,15 +137,15 @@ func (m *member) begin(msg *primitive.MessageExt) verdict {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	p := m.pullOf(msg)
-	if p == nil {
-		return m.beginUnknown(msg)
+	if p != nil {
+		p.begun = max(p.begun, msg.QueueOffset)
 	}
-	p.begun = max(p.begun, msg.QueueOffset)
-	if _, ok := p.kept[msg.QueueOffset]; ok {
-		delete(p.kept, msg.QueueOffset)
+	switch {
+	case msg.BornHost == confirmOnly:
 		return confirm
-	}
-	if m.gated && msg.QueueOffset > p.started {
+	case p == nil:
+		return m.beginUnknown(msg)
+	case m.gated && msg.QueueOffset > p.started:
 		return park
 	}
 	p.started = max(p.started, msg.QueueOffset)
