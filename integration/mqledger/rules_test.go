@@ -98,7 +98,7 @@ type contest struct {
 	handovers []time.Time
 }
 
-// lateProcess is a process. Each lateProcess learns of a migration later than the previous one.
+// lateProcess learns of a migration later than the previous one.
 type lateProcess struct {
 	source  *sdk.MemorySource
 	history *mq.Follower

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -64,6 +65,23 @@ type Client struct {
 type link struct {
 	dialing chan struct{} // capacity 1; locked while a goroutine connects
 	conn    *conn         // guarded by Client.mu; nil: not connected
+
+	binaryAnswered, binaryFailed atomic.Bool // results of requests with a binary header
+}
+
+// call sends a request on a connection of the link. Pulls are the most frequent requests, so they
+// use the binary header, which needs less CPU time. If the server closes the connection and has
+// never answered that form, they use JSON: older versions of `bluegreen dev` read nothing else.
+func (l *link) call(ctx context.Context, to *conn, request *Command) (*Command, error) {
+	request.Binary = request.Code == ReqPullMessage && (l.binaryAnswered.Load() || !l.binaryFailed.Load())
+	answer, err := to.call(ctx, request)
+	switch {
+	case request.Binary && err == nil:
+		l.binaryAnswered.Store(true)
+	case request.Binary && errors.Is(err, errBroken):
+		l.binaryFailed.Store(true)
+	}
+	return answer, err
 }
 
 // NewClient returns a client. Call Close after use.
@@ -107,7 +125,6 @@ func (c *Client) ask(ctx context.Context, limit time.Duration, addr string, code
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	request := &Command{Code: code, Language: Language, Version: Version, Fields: fields, Body: body}
-	request.Binary = code == ReqPullMessage // the most frequent request; this form needs less CPU time
 	if request.Fields == nil {
 		request.Fields = map[string]string{}
 	}
@@ -120,12 +137,16 @@ func (c *Client) ask(ctx context.Context, limit time.Duration, addr string, code
 }
 
 func (c *Client) exchange(ctx context.Context, addr string, request *Command) (*Command, error) {
+	l, err := c.link(addr)
+	if err != nil {
+		return nil, err
+	}
 	for again := false; ; again = true {
-		to, err := c.connect(ctx, addr)
+		to, err := c.connect(ctx, l, addr)
 		if err != nil {
 			return nil, err
 		}
-		answer, err := to.call(ctx, request)
+		answer, err := l.call(ctx, to, request)
 		if errors.Is(err, errBroken) {
 			if request.Code == ReqPullMessage && request.Number("sysFlag")&pullCommits != 0 {
 				return nil, err // another member may have the queue by now
@@ -140,11 +161,7 @@ func (c *Client) exchange(ctx context.Context, addr string, request *Command) (*
 }
 
 // connect returns the connection to an address and opens it if necessary.
-func (c *Client) connect(ctx context.Context, addr string) (*conn, error) {
-	l, err := c.link(addr)
-	if err != nil {
-		return nil, err
-	}
+func (c *Client) connect(ctx context.Context, l *link, addr string) (*conn, error) {
 	select {
 	case l.dialing <- struct{}{}:
 		defer func() { <-l.dialing }()
@@ -157,7 +174,8 @@ func (c *Client) connect(ctx context.Context, addr string) (*conn, error) {
 	if to != nil && to.alive() {
 		return to, nil
 	}
-	if to, err = dial(ctx, addr); err != nil {
+	to, err := dial(ctx, addr)
+	if err != nil {
 		return nil, err
 	}
 	c.mu.Lock()
