@@ -145,7 +145,7 @@ func ownerCutOff(t *testing.T, n *network) {
 	})
 	publish(sdk.Out, 0)
 	w.eventually("the item is taken over", func(all []joblog.Entry) bool {
-		return len(starts(all, func(e joblog.Entry) bool { return e.Item == was[0].Item && e.Process == "near" })) > 0
+		return len(starts(all, func(e joblog.Entry) bool { return e.Item == was[0].Item && e.Process == "near" && e.At.After(cut) })) > 0
 	})
 	w.takenOver(was)
 	w.rules.Drained = []joblog.Span{{Color: sdk.Blue.String(), From: time.Now()}}
