@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -57,7 +56,12 @@ func (w *subscriberCluster) client(c sdk.Color) *sdk.Client {
 
 func (w *subscriberCluster) process(id sdk.Identity) *sdk.Client {
 	w.t.Helper()
-	return sdktest.NewClient(w.t, id, w.source, sdk.WithLogger(slog.New(slog.NewTextHandler(w.log, nil))))
+	client, err := sdk.NewClient(id, w.source,
+		sdk.WithLogger(slog.New(slog.NewTextHandler(w.log, nil))), sdk.WithLastGoodFile(""))
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return client
 }
 
 func (w *subscriberCluster) end(clients ...*sdk.Client) {

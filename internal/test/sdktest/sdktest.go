@@ -13,8 +13,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// NewClient starts a client and shuts it down when the test ends, unless the test has done so. By
-// default the client writes neither a log nor a file.
+// NewClient starts a client and shuts it down when the test ends. By default the client writes
+// neither a log nor a file.
 func NewClient(t testing.TB, id sdk.Identity, source sdk.Source, opts ...sdk.Option) *sdk.Client {
 	t.Helper()
 	defaults := []sdk.Option{sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile("")}
@@ -22,11 +22,7 @@ func NewClient(t testing.TB, id sdk.Identity, source sdk.Source, opts ...sdk.Opt
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if !client.State().Leaving {
-			Shutdown(t, client)
-		}
-	})
+	t.Cleanup(func() { Shutdown(t, client) })
 	return client
 }
 
