@@ -109,7 +109,7 @@ func startConsumer(t *testing.T, s *rocketmq.Server, h rmq.Handler, opts ...cons
 func TestQueueLockByDefault(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
-	b := newBook()
+	b := newCallLog()
 	sent, stop := startLoad(t, s)
 	var previous app
 	for i, opts := range [][]consumer.Option{{rmq.WithoutQueueLock()}, nil, {rmq.WithoutQueueLock()}} {

@@ -40,7 +40,7 @@ type callLog struct {
 	commits map[int]map[int]int64 // offsets that a member committed when it left, by queue
 }
 
-func newBook() *callLog {
+func newCallLog() *callLog {
 	return &callLog{runs: map[string][]run{}, handled: map[int]int{}, leaves: map[int]time.Time{}, commits: map[int]map[int]int64{}}
 }
 
@@ -134,7 +134,7 @@ func TestCycles(t *testing.T) { withEach(t, testCycles) }
 func testCycles(t *testing.T, k kind) {
 	cycles := soak.Pick(10, 200)
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
-	b := newBook()
+	b := newCallLog()
 	join(t, k.newDriver(t, s, b.handler(func() int { return 0 })), "stock", all)
 	var number atomic.Int64
 	d := k.newDriver(t, s, b.handler(func() int { return int(number.Load()) }))

@@ -84,7 +84,7 @@ func TestLeaveAfterAnotherJoined(t *testing.T) { withEach(t, testLeaveAfterAnoth
 
 func testLeaveAfterAnotherJoined(t *testing.T, k kind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
-	b := newBook()
+	b := newCallLog()
 	const first, second = 1, 2
 	a := join(t, k.newDriver(t, s, b.handler(func() int { return first })), "stock", all)
 	for q := range 4 {

@@ -97,7 +97,7 @@ type callLog struct {
 	all map[string][]turn
 }
 
-func newBook() *callLog { return &callLog{all: map[string][]turn{}} }
+func newCallLog() *callLog { return &callLog{all: map[string][]turn{}} }
 
 // handler returns a handler that takes some milliseconds.
 func (b *callLog) handler(who string) func(*primitive.MessageExt) pullloop.Result {

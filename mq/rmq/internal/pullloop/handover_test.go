@@ -23,7 +23,7 @@ import (
 func TestJoinsAndLeaves(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 4))
-	b := newBook()
+	b := newCallLog()
 	often := func(who string) pullloop.Config {
 		c := config(t, s, b.handler(who))
 		c.Times.Renew = 200 * time.Microsecond // so that a renewal is nearly always in progress
@@ -66,7 +66,7 @@ func TestJoinsAndLeaves(t *testing.T) {
 func TestKilled(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 4))
-	b := newBook()
+	b := newCallLog()
 	start(t, config(t, s, b.handler("stays")))
 	of := config(t, s, b.handler("victim"))
 	victim := start(t, of)
@@ -114,7 +114,7 @@ func TestBrokerRestarts(t *testing.T) {
 func disturbed(t *testing.T, times int, disturb func(*rocketmq.Server)) {
 	t.Helper()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 4))
-	b := newBook()
+	b := newCallLog()
 	for _, who := range []string{"first", "second"} {
 		start(t, withLongGrace(config(t, s, b.handler(who))))
 	}
@@ -137,7 +137,7 @@ func disturbed(t *testing.T, times int, disturb func(*rocketmq.Server)) {
 func TestMemberComesBack(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 2))
-	b := newBook()
+	b := newCallLog()
 	entered, proceed := make(chan struct{}, 1), make(chan struct{})
 	first := config(t, s, func(m *primitive.MessageExt) pullloop.Result {
 		entered <- struct{}{}
@@ -191,7 +191,7 @@ func TestConnectionBreaks(t *testing.T) {
 func TestQueuesAdded(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 2))
-	b := newBook()
+	b := newCallLog()
 	for _, who := range []string{"first", "second"} {
 		c := config(t, s, b.handler(who))
 		c.Times.Route = 100 * time.Millisecond
@@ -223,7 +223,7 @@ func TestTwoBrokers(t *testing.T) {
 		}
 		return r, nil
 	}
-	b := newBook()
+	b := newCallLog()
 	for _, who := range []string{"first", "second"} {
 		c := withLongGrace(config(t, a, b.handler(who)))
 		c.Brokers, c.Route = brokers, route
@@ -257,7 +257,7 @@ func TestTwoBrokers(t *testing.T) {
 func TestCommitsAgain(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
-	b := newBook()
+	b := newCallLog()
 	c := config(t, s, b.handler(""))
 	c.Times.Wait = 200 * time.Millisecond
 	start(t, c)
@@ -286,7 +286,7 @@ func TestCommitsAgain(t *testing.T) {
 func TestLockNotRenewed(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
-	b := newBook()
+	b := newCallLog()
 	c := config(t, s, b.handler("first"))
 	c.Times.Renew, c.Times.Fence = 50*time.Millisecond, 300*time.Millisecond
 	first := start(t, c)

@@ -24,7 +24,7 @@ func quick() rocketmq.Option {
 func TestDeadLetters(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1), quick())
-	b := newBook()
+	b := newCallLog()
 	c := config(t, s, func(m *primitive.MessageExt) pullloop.Result {
 		b.note(m, m.Topic, time.Now())
 		return pullloop.Result{Failed: string(m.Body) == "m1", Level: 1}
@@ -72,7 +72,7 @@ func TestSendBackRefused(t *testing.T) {
 		t.Errorf("committed up to %d, want 1", got)
 	}
 	s.RefuseRequests(rocketmq.SendBack, 0, 0)
-	b := newBook()
+	b := newCallLog()
 	start(t, config(t, s, b.handler("next")))
 	eventually.True(t, "the rest at the next", func() bool { return b.different() == 3 })
 }
@@ -81,7 +81,7 @@ func TestSendBackRefused(t *testing.T) {
 func TestHandlerTakesTooLong(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 2), quick())
-	b, proceed := newBook(), make(chan struct{})
+	b, proceed := newCallLog(), make(chan struct{})
 	c := config(t, s, func(m *primitive.MessageExt) pullloop.Result {
 		if string(m.Body) == "m0" && m.ReconsumeTimes == 0 {
 			<-proceed
@@ -118,7 +118,7 @@ func TestTrimmed(t *testing.T) {
 	p := newProducer(t, s)
 	p.sendN(20, 1)
 	s.Trim(topic, 5)
-	b := newBook()
+	b := newCallLog()
 	l := start(t, config(t, s, b.handler("")))
 	eventually.True(t, "those that are there", func() bool { return b.different() == 5 })
 	leave(t, l)
@@ -145,7 +145,7 @@ func TestBegin(t *testing.T) {
 			p := newProducer(t, s)
 			p.sendN(20, 1)
 			s.Trim(topic, 10) // otherwise the broker returns 0, as if it had been committed
-			c := config(t, s, newBook().handler(""))
+			c := config(t, s, newCallLog().handler(""))
 			c.From = tt.from
 			c.Own = func(ctx context.Context, _ *primitive.MessageExt) (bool, error) {
 				<-ctx.Done()
@@ -160,7 +160,7 @@ func TestBegin(t *testing.T) {
 			}
 			leave(t, l)
 			p.sendN(5, 1)
-			b := newBook()
+			b := newCallLog()
 			c = config(t, s, b.handler(""))
 			c.From = tt.from
 			start(t, c)
@@ -173,7 +173,7 @@ func TestBegin(t *testing.T) {
 func TestTags(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
-	b := newBook()
+	b := newCallLog()
 	c := config(t, s, b.handler(""))
 	c.Times.Wait = 50 * time.Millisecond // the last message does not end a waiting pull
 	c.Subscriptions[0] = pullloop.Subscribe(topic, "TAG", "red || Aa")
@@ -199,7 +199,7 @@ func TestSlowHandler(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	slow, proceed := context.WithCancel(t.Context())
 	defer proceed()
-	b := newBook()
+	b := newCallLog()
 	c := config(t, s, func(m *primitive.MessageExt) pullloop.Result {
 		if m.QueueOffset == 1 {
 			<-slow.Done()
@@ -226,7 +226,7 @@ func TestPullCommits(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	s.RefuseRequests(rocketmq.CommitOffset, -1, rocketmq.SystemBusy)
 	defer s.RefuseRequests(rocketmq.CommitOffset, 0, 0)
-	start(t, config(t, s, newBook().handler("")))
+	start(t, config(t, s, newCallLog().handler("")))
 	newProducer(t, s).sendN(5, 1)
 	eventually.True(t, "all are committed", func() bool { return sum(s.Offsets(group), topic) == 5 })
 }
