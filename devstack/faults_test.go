@@ -21,7 +21,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
-	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
 )
 
 const (
@@ -52,7 +51,7 @@ func namingClient(t testing.TB, srv *devstack.Server, labels map[string]string) 
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { naming.OneByOne(c.CloseClient) })
-	namingtest.AwaitRedo(c)
+	naming.AwaitRedo(c)
 	return c
 }
 

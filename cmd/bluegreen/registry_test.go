@@ -40,17 +40,6 @@ func java(t *testing.T, addr, service, ip, zone string) (again func(weight float
 	return again
 }
 
-// expireEdits advances the clock of Nacos by a minute, once only the two providers are connected.
-// nacos-sdk-go may repeat a command's registration after its deregistration. The minute then begins
-// when the server sees the end of that connection.
-func expireEdits(t *testing.T, srv *devstack.Server, record string) {
-	t.Helper()
-	eventually.True(t, "only the providers are connected and registered", func() bool {
-		return len(srv.Clients()) == 2 && len(srv.Instances("", record)) == 2
-	})
-	srv.StepClock(61 * time.Second)
-}
-
 // safeBuffer is a buffer that a command can write while the test reads it.
 type safeBuffer struct {
 	mu sync.Mutex
@@ -156,7 +145,7 @@ func testGuardOverNacos(t *testing.T) {
 			t.Errorf("released %s has metadata %v, want its own", i.Ip, i.Metadata)
 		}
 	}
-	expireEdits(t, srv, record)
+	srv.StepClock(61 * time.Second)
 	again(3)
 	is("a minute later, by the provider's own word", "10.0.0.1", true, 3, "")
 }
@@ -234,7 +223,7 @@ func testRestoreOverNacos(t *testing.T) {
 	}
 	restore("--instance 10.0.0.9:1", exitUsage)
 	restore("--instance 10.0.0.1:20880", exitOK)
-	expireEdits(t, srv, "order")
+	srv.StepClock(61 * time.Second)
 	restore("--instance 10.0.0.1:20880", exitOK) // Nacos builds its lists again
 	for _, i := range srv.Instances("", "order") {
 		if want := map[string]float64{"10.0.0.1": 1, "10.0.0.2": 7}[i.Ip]; i.Weight != want || !i.Enable {

@@ -21,7 +21,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
-	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
 )
 
 // suite is one run against one target.
@@ -79,7 +78,7 @@ func (s *suite) namingClient(t testing.TB, namespace string) connected {
 		t.Fatalf("new naming client: %v", err)
 	}
 	t.Cleanup(func() { closeSoon(connected{c}.CloseClient) })
-	namingtest.AwaitRedo(c)
+	naming.AwaitRedo(c)
 	return connected{c}
 }
 

@@ -23,7 +23,7 @@ var connectionsMu *sync.Mutex
 //go:linkname connections github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc.clientMap
 var connections map[string]rpc.IRpcClient
 
-// isKnownVersion reports whether this file may use private names of the library. With another
+// isKnownVersion reports whether this package may use private names of the library. With another
 // version, clients only close one after the other.
 const isKnownVersion = constant.CLIENT_VERSION == "Nacos-Go-Client:v2.3.5"
 

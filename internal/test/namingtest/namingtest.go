@@ -26,7 +26,7 @@ func Open(t testing.TB, host string, port uint64) naming_client.INamingClient {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { naming.OneByOne(client.CloseClient) })
-	AwaitRedo(client)
+	naming.AwaitRedo(client)
 	return client
 }
 
