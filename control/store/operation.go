@@ -19,6 +19,7 @@ type operation struct {
 	forcedWaits       []string // waits that ended by force
 	unusedServices    []string // services that need no process in this operation
 	documentCheckedAt time.Time
+	firstRound        *zeroRound                    // nil: no valid first zero round
 	zeroAt            time.Time                     // when the second zero round ended; the zero value: it has not
 	countsAtZero      map[string]certificate.Counts // the start counters at that time
 	progressAt        time.Time                     // when the last progress event was sent

@@ -199,6 +199,7 @@ func (r *operation) drainAndTakeOut(ctx context.Context, color sdk.Color) error 
 		if err := r.waitFor(ctx, "in-flight messages arrive", r.cfg.consumeGrace); err != nil {
 			return err
 		}
+		r.recordZeroRound(color)
 		next, err := HandOver(r.doc.Channel, color)
 		if err := r.publish(ctx, next, err, "close "+color.String()+": groups and jobs handed over"); err != nil {
 			return err

@@ -1,0 +1,46 @@
+package store
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// The move of consumer groups and jobs takes 3 s here. This time counts towards the 4 s between the
+// zero rounds only if the colour had no work during it.
+func TestZeroRoundsOverlapTheMove(t *testing.T) {
+	idle := func(*sdk.Counter) {}
+	begin := func(c *sdk.Counter) { c.Begin(sdk.Blue) }
+	end := func(c *sdk.Counter) { c.End(sdk.Blue) }
+	for name, tt := range map[string]struct {
+		before, during func(*sdk.Counter)
+		want           string
+	}{
+		"no work":     {idle, idle, ": 1s"},
+		"work ends":   {begin, end, ": 4s"},
+		"work starts": {idle, func(c *sdk.Counter) { begin(c); end(c) }, ": 4s"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				counter := w.counter(w.active())
+				tt.before(counter)
+				s := w.another(WithObserver(func(e Event) {
+					w.record(e)
+					if p, ok := e.(Published); ok && strings.Contains(p.String(), "handed over") {
+						time.Sleep(time.Second)
+						tt.during(counter)
+						time.Sleep(2 * time.Second)
+					}
+				}))
+				if _, err := s.Close(w.ctx, "checkout", sdk.Blue); err != nil {
+					t.Fatal(err)
+				}
+				if !w.hasEvent("between the zero rounds", tt.want) {
+					t.Errorf("want a wait of%s, got\n%s", tt.want, w.log())
+				}
+			})
+		})
+	}
+}
