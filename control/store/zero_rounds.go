@@ -78,17 +78,29 @@ func (r *operation) zeroRounds(ctx context.Context, color sdk.Color, limit time.
 	}
 }
 
-// refreshInterval is the longest time that awaitNoneInFlight waits for a busy process before it asks all
-// processes for new reports. A process reports only its first changes within a revision by
-// itself.
-const refreshInterval = 15 * time.Second
+// A process reports only its first changes within a revision by itself, so its last report may show
+// work that has ended. These are the limits of the wait before all processes are asked again.
+const (
+	minRefreshInterval = time.Second
+	maxRefreshInterval = 15 * time.Second
+)
+
+// firstRefreshInterval leaves room for the random delay of the reports, so that a large fleet is
+// asked rarely.
+func (r *operation) firstRefreshInterval() time.Duration {
+	jitter := time.Duration(r.doc.Release.Jitter)
+	if jitter == 0 { // the settings for all processes apply
+		return maxRefreshInterval
+	}
+	return min(minRefreshInterval+3*jitter, maxRefreshInterval)
+}
 
 // awaitNoneInFlight waits until no process has work of the colour in flight. It asks for new
 // reports when the current ones may be outdated.
 func (r *operation) awaitNoneInFlight(ctx context.Context, color sdk.Color, limit time.Duration) error {
 	began := time.Now()
-	for {
-		slice := min(refreshInterval, limit-time.Since(began))
+	for interval := r.firstRefreshInterval(); ; interval = min(2*interval, maxRefreshInterval) {
+		slice := min(interval, limit-time.Since(began))
 		last := slice >= limit-time.Since(began)
 		sub := *r
 		if !last {

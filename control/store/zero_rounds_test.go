@@ -44,3 +44,24 @@ func TestZeroRoundsOverlapTheMove(t *testing.T) {
 		})
 	}
 }
+
+// A process stops reporting that it is idle or busy after two changes. The close must not wait long
+// for the outdated report.
+func TestCloseRefreshesOutdatedReports(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		counter := w.counter(w.active())
+		counter.Begin(sdk.Blue)
+		other := w.counter(w.start("search", sdk.Neutral, "1"))
+		other.Begin(sdk.Blue)
+		w.later(300*time.Millisecond, func() { counter.End(sdk.Blue) })
+		w.later(500*time.Millisecond, func() { counter.Begin(sdk.Blue) })
+		w.later(800*time.Millisecond, func() { counter.End(sdk.Blue); other.End(sdk.Blue) })
+		began := time.Now()
+		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
+			t.Fatal(err)
+		}
+		if took := time.Since(began); took > 8*time.Second || !w.hasEvent("fresh counters") {
+			t.Errorf("the close took %s, want a probe and at most 8s:\n%s", took, w.log())
+		}
+	})
+}
