@@ -234,7 +234,8 @@ func (c *checker) reported(p *process, r sdk.Report) {
 	before := c.last[p.id.Boot]
 	was, _ := before.Of(channelName)
 	c.last[p.id.Boot] = r
-	if len(ch.Blind) == 0 && !r.Leaving && (was.Revision != ch.Revision || before.Index == r.Index || was.Converged != ch.Converged) {
+	seesAgain := len(was.Blind) > 0 && c.reports[key] > 0 // the blind list becomes empty a second time
+	if len(ch.Blind) == 0 && !seesAgain && !r.Leaving && (was.Revision != ch.Revision || before.Index == r.Index || was.Converged != ch.Converged) {
 		c.reports[key]++
 	}
 	n := c.reports[key]
