@@ -55,16 +55,28 @@ func (e *unanswered) Error() string {
 var errSilent = errors.New("the server takes connections but does not answer; it may hang or be starting")
 
 // notConnected reports whether err is nacos-sdk-go's error for a client without a connection. Its
-// text contains no information about the server, and mentions local files that are irrelevant here.
+// text contains no information about the server.
 func notConnected(err error) bool { return strings.Contains(err.Error(), "client not connected") }
 
 func (e *unanswered) Unwrap() []error { return []error{e.cause, e.found} }
+
+// localFileText precedes the reason of each failed read of nacos-sdk-go. No local file is involved.
+const localFileText = "get config from remote nacos server fail, and is not allowed to read local file, err:"
+
+// readError is a failed read without localFileText.
+type readError struct{ error }
+
+func (e readError) Error() string { return strings.Replace(e.error.Error(), localFileText, "", 1) }
+func (e readError) Unwrap() error { return e.error }
 
 // Explain adds the result of a check to an error. It waits for the check until ctx ends at most. A
 // later result is used for the next error.
 func (p *Prober) Explain(ctx context.Context, err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
+	}
+	if strings.Contains(err.Error(), localFileText) {
+		err = readError{err}
 	}
 	l := p.latestProbe()
 	if l == nil {

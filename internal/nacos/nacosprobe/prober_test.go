@@ -24,6 +24,10 @@ func TestExplainSilentServer(t *testing.T) {
 	if !errors.Is(got, cause) || !strings.Contains(got.Error(), "does not answer") || strings.Contains(got.Error(), "local file") {
 		t.Errorf("got %q, want that the server does not answer, and no word of local files", got)
 	}
+	cause = errors.New("get config from remote nacos server fail, and is not allowed to read local file, err:context deadline exceeded")
+	if got := p.Explain(t.Context(), cause); !errors.Is(got, cause) || got.Error() != "context deadline exceeded" {
+		t.Errorf("got %q, want only the reason", got)
+	}
 	if got := p.Explain(t.Context(), errors.New("status 500")).Error(); got != "status 500" {
 		t.Errorf("another error is explained as %q", got)
 	}
