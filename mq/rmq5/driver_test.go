@@ -236,8 +236,8 @@ func TestBrokerFilter(t *testing.T) {
 		refuse v2.Code
 		want   []string // filters in the order of the requests
 	}{
-		{"taken", 0, []string{"TAGS IN ('x') AND (bluegreen CONTAINS ':b:')"}},
-		{"refused", v2.Code_ILLEGAL_FILTER_EXPRESSION, []string{"TAGS IN ('x') AND (bluegreen CONTAINS ':b:')", "x"}},
+		{"taken", 0, []string{"TAGS IN ('x') AND ((bluegreen CONTAINS ':b:'))"}},
+		{"refused", v2.Code_ILLEGAL_FILTER_EXPRESSION, []string{"TAGS IN ('x') AND ((bluegreen CONTAINS ':b:'))", "x"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p, b := startProxy(t, "stock__blue"), &callLog{}

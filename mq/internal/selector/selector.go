@@ -16,14 +16,18 @@ const maxEpochs = 100
 
 // Owned returns an expression that matches each message of the topic that the group owns, by this
 // history and all later ones. It returns "" if no messages can be excluded.
+//
+// CONTAINS and STARTSWITH always stand in parentheses, so that brokers before 5.1.3 refuse the
+// expression. Outside of parentheses, these brokers ignore the text from an unknown operator on,
+// and then drop every message.
 func Owned(h *mq.History, base, group, topic string) string {
 	switch group {
 	case base:
 		return notClaimed(h.Claims(mq.Subscription{Group: base, Topic: topic}))
 	case mq.GroupOf(base, sdk.Blue):
-		return contains("", "b")
+		return "(" + contains("", "b") + ")"
 	case mq.GroupOf(base, sdk.Green):
-		return contains("", "g")
+		return "(" + contains("", "g") + ")"
 	}
 	if strings.HasPrefix(group, mq.GroupOfLane(base, "")) {
 		return inLane
@@ -33,7 +37,7 @@ func Owned(h *mq.History, base, group, topic string) string {
 
 // inLane matches messages in any lane, because the group may also serve a lane that is opened
 // later.
-const inLane = tracing.Key + " STARTSWITH '@'"
+const inLane = "(" + tracing.Key + " STARTSWITH '@')"
 
 // notClaimed returns an expression that excludes messages which the base group is certain not to
 // own. It accepts messages without the properties. This needs care: brokers drop a message if the

@@ -208,3 +208,25 @@ func TestWithTheUsers(t *testing.T) {
 	}
 	compile(t, And("a = 1 OR b = 2 -- both", owned))
 }
+
+// Brokers before 5.1.3 read CONTAINS and STARTSWITH as names. They must refuse the expression: if
+// they accept its beginning, they drop every message.
+func TestOldBrokersRefuseTheExpression(t *testing.T) {
+	h, err := mq.ParseHistory("")
+	if err == nil {
+		h, err = h.Open(mq.NewMark(), mq.Entry{Service: "stock", Subscription: mq.Subscription{Group: "stock", Topic: "orders"}, Channel: "checkout"})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	asOldBroker := strings.NewReplacer("CONTAINS", "unknown", "STARTSWITH", "unknown")
+	for _, group := range []string{"stock", "stock__blue", "stock__green", mq.GroupOfLane("stock", "f-1")} {
+		expression := Owned(h, "stock", group, "orders")
+		if _, err := sql92.Compile(expression); err != nil {
+			t.Errorf("%s: a new broker refuses %q: %v", group, expression, err)
+		}
+		if _, err := sql92.Compile(asOldBroker.Replace(expression)); err == nil {
+			t.Errorf("%s: an old broker accepts %q", group, expression)
+		}
+	}
+}
