@@ -141,7 +141,7 @@ func (a *Admin) begin(ctx context.Context, group string, queues []remoting.Queue
 		return err
 	}
 	for _, q := range queues {
-		if _, read, err := a.cluster.QueryOffset(ctx, group, q); err != nil || read {
+		if read, err := a.cluster.HasOffset(ctx, group, q); err != nil || read {
 			return err
 		}
 	}

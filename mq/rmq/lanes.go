@@ -41,7 +41,7 @@ func (a *Admin) prepareLane(ctx context.Context, group string, sub mq.Subscripti
 		return err
 	}
 	for q := range ends {
-		_, read, err := a.cluster.QueryOffset(ctx, group, q)
+		read, err := a.cluster.HasOffset(ctx, group, q)
 		if err != nil {
 			return errors.Join(err, forbidden)
 		}

@@ -151,7 +151,8 @@ func (c *Cluster) ensureGroupAt(ctx context.Context, b Broker, group, like strin
 // group.
 func (c *Cluster) DeleteGroup(ctx context.Context, brokers []Broker, group string) error {
 	for _, b := range brokers {
-		_, err := c.client.Call(ctx, b.Addr, ReqDeleteGroup, map[string]string{"groupName": group, "cleanOffset": "true"}, nil)
+		fields := map[string]string{"groupName": group, "cleanOffset": "true", "removeOffset": "true"} // the second name is that of RocketMQ 4
+		_, err := c.client.Call(ctx, b.Addr, ReqDeleteGroup, fields, nil)
 		if err != nil {
 			return fmt.Errorf("delete group %s on %s: %w", group, b.Name, err)
 		}
@@ -163,7 +164,7 @@ func (c *Cluster) DeleteGroup(ctx context.Context, brokers []Broker, group strin
 func (c *Cluster) DeleteTopic(ctx context.Context, brokers []Broker, topic string) error {
 	fields := map[string]string{"topic": topic}
 	for _, b := range brokers {
-		if _, err := c.client.Call(ctx, b.Addr, ReqDeleteTopicBroker, fields, nil); err != nil {
+		if _, err := c.client.Call(ctx, b.Addr, ReqDeleteTopicBroker, fields, nil); err != nil && !isInvalidName(err) {
 			return fmt.Errorf("delete topic %s on %s: %w", topic, b.Name, err)
 		}
 	}
@@ -176,6 +177,13 @@ func (c *Cluster) DeleteTopic(ctx context.Context, brokers []Broker, topic strin
 		}
 	}
 	return nil
+}
+
+// isInvalidName reports whether a broker has refused the name of a topic, which therefore does not
+// exist. RocketMQ 4 does this for the retry topics with "+" of later versions.
+func isInvalidName(err error) bool {
+	answer, ok := errors.AsType[*AnswerError](err)
+	return ok && (strings.Contains(answer.Remark, "illegal characters") || strings.Contains(answer.Remark, "longer than topic max length"))
 }
 
 // Setting returns the value of a broker's setting, or "" if the setting does not exist.

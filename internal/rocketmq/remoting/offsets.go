@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -10,9 +11,38 @@ import (
 )
 
 // QueryOffset returns the offset that a group has committed for a queue. ok is false if it has not
-// committed one.
+// committed one. RocketMQ 4 may return 0 instead; see [Cluster.HasOffset].
 func (c *Cluster) QueryOffset(ctx context.Context, group string, q Queue) (offset int64, ok bool, err error) {
 	return c.queryOffset(ctx, group, q, map[string]string{"consumerGroup": group, "setZeroIfNotFound": "false"})
+}
+
+// HasOffset reports whether a group has committed an offset for a queue. RocketMQ 4 answers 0 for a
+// missing offset while the first message is in memory. HasOffset then reads the table of all
+// offsets, so do not call it periodically. Without the right to do so, the offset counts as
+// committed: the group reads messages again rather than skips them.
+func (c *Cluster) HasOffset(ctx context.Context, group string, q Queue) (bool, error) {
+	offset, ok, err := c.QueryOffset(ctx, group, q)
+	if err != nil || !ok || offset > 0 {
+		return ok, err
+	}
+	if version, err := c.BrokerVersion(ctx, Broker{Name: q.Broker}, q.Topic); err != nil || version >= version500 {
+		return true, err
+	}
+	answer, err := c.ofQueue(ctx, q, ReqGetAllOffsets, nil)
+	if IsRefusal(err) || IsForbidden(err) {
+		return true, nil
+	}
+	var body struct {
+		Offsets map[string]map[int]int64 `json:"offsetTable"`
+	}
+	if err == nil {
+		err = json.Unmarshal(standardJSON(answer.Body), &body)
+	}
+	if err != nil {
+		return false, fmt.Errorf("offsets of group %s: %w", group, err)
+	}
+	_, ok = body.Offsets[q.Topic+"@"+group][q.ID]
+	return ok, nil
 }
 
 // StartOffset does the same as QueryOffset, with one exception for consumers that start: if the
