@@ -53,13 +53,15 @@ type Config struct {
 	// Handlers is the maximum number of messages that each membership handles at the same time. 0
 	// stands for [DefaultHandlers].
 	Handlers int
-	// BrokerFilter lets the brokers filter out messages that a group is certain not to own, with an
-	// SQL92 expression. The expression includes the filter of [Driver.Subscribe]. The filter does
-	// not change the owner of a message. RocketMQ 5.3.3 needs no setting for it. If a broker
-	// refuses the expression, the driver logs it once and works without the filter.
-	//
-	// It is off by default: brokers up to 5.3.0 pause after each range of messages without a match,
-	// so a group that owns few messages can fall behind.
+	// NoBrokerFilter makes each group fetch all messages. By default, [Driver.Run] lets brokers of
+	// RocketMQ 5.3.1 or later filter out messages that a group is certain not to own, with an SQL92
+	// expression. The expression includes the filter of [Driver.Subscribe], and needs no broker
+	// setting. The filter does not change the owner of a message. If a broker refuses the
+	// expression, the driver logs it once and works without the filter.
+	NoBrokerFilter bool
+	// BrokerFilter turns the filter on for brokers of any version, and for callers of
+	// [Driver.Join]. Brokers up to 5.3.0 pause after each range of messages without a match, so a
+	// group that owns few messages can fall behind.
 	BrokerFilter bool
 }
 
@@ -75,7 +77,8 @@ type Driver struct {
 	names     *clientid.Instances
 	log       *slog.Logger
 
-	logOnce sync.Once // for the warning that the brokers do not filter
+	logOnce     sync.Once // for the warning that the brokers do not filter
+	filtersWell sync.Map  // name of a broker → true, if its version suits the filter
 
 	mu            sync.Mutex
 	joined        bool // a join has begun; no more subscriptions are accepted

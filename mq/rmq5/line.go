@@ -9,12 +9,10 @@ import (
 	"sync"
 	"time"
 
-	golang "github.com/apache/rocketmq-clients/golang/v5"
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/mq/internal/selector"
 )
 
 const (
@@ -164,42 +162,6 @@ func (l *line) receive(ctx context.Context, most int, filter *v2.FilterExpressio
 		}
 	}
 	return msgs, err
-}
-
-// filter returns the filter for the broker. It is the user's filter, combined with an expression
-// for the messages that the group owns if possible.
-func (l *line) filter() *v2.FilterExpression {
-	d, user := l.member.driver, l.subscription.filter
-	if !d.config.BrokerFilter || l.plain {
-		return user
-	}
-	owned := selector.Owned(d.history(), d.config.Group, l.member.group, l.place.topic)
-	if owned == "" {
-		return user
-	}
-	expression, ok := selector.And(user.GetExpression(), owned), true
-	if user.GetType() != v2.FilterType_SQL {
-		expression, _, ok = selector.AndTags(user.GetExpression(), owned)
-	}
-	if !ok {
-		return user
-	}
-	return &v2.FilterExpression{Type: v2.FilterType_SQL, Expression: expression}
-}
-
-// withoutFilter reports whether to repeat a refused request with only the user's filter, because
-// the added expression may be the reason. If the broker refuses that request as well, there is
-// another reason.
-func (l *line) withoutFilter(err error) bool {
-	_, refused := errors.AsType[*golang.ErrRpcStatus](err)
-	if !refused || !l.plain && l.filter() == l.subscription.filter {
-		return false
-	}
-	l.plain, l.refused = !l.plain, nil
-	if l.plain {
-		l.refused = err
-	}
-	return l.plain
 }
 
 // report logs an error, unless it repeats the previous one, and then waits.

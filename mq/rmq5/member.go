@@ -72,6 +72,7 @@ func (m *member) join(ctx context.Context) error {
 		tick := time.NewTicker(routePeriod)
 		defer tick.Stop()
 		for {
+			m.driver.detectFilters(m.taking)
 			select {
 			case <-tick.C:
 			case <-m.taking.Done():

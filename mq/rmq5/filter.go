@@ -1,0 +1,85 @@
+package rmq5
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	golang "github.com/apache/rocketmq-clients/golang/v5"
+	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
+
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/mq/internal/selector"
+)
+
+// usesFilter reports whether members send the expression for their own messages to a broker.
+func (d *Driver) usesFilter(broker string) bool {
+	_, ok := d.filtersWell.Load(broker)
+	return !d.config.NoBrokerFilter && (d.config.BrokerFilter || ok)
+}
+
+// detectFilters finds the brokers that filter by default. After an error, a broker stays without
+// the filter until the next call. A caller of Join passes its own judge, which may own other
+// messages, so the default applies only after Run.
+func (d *Driver) detectFilters(ctx context.Context) {
+	d.mu.Lock()
+	isRunning := d.running
+	d.mu.Unlock()
+	if !isRunning || d.config.BrokerFilter || d.config.NoBrokerFilter {
+		return
+	}
+	for _, s := range d.subscribed() {
+		route, err := d.offsets.Route(ctx, s.topic)
+		if err != nil {
+			continue
+		}
+		for _, b := range route.Brokers {
+			if d.usesFilter(b.Name) {
+				continue
+			}
+			switch version, err := d.offsets.BrokerVersion(ctx, b, s.topic); {
+			case err != nil:
+			case version >= remoting.Version531:
+				d.filtersWell.Store(b.Name, true)
+			default:
+				d.unfiltered(d.config.Group, s.topic, fmt.Errorf("broker %s is older than RocketMQ 5.3.1", b.Name))
+			}
+		}
+	}
+}
+
+// filter returns the filter for the broker. It is the user's filter, combined with an expression
+// for the messages that the group owns if possible.
+func (l *line) filter() *v2.FilterExpression {
+	d, user := l.member.driver, l.subscription.filter
+	if !d.usesFilter(l.place.broker) || l.plain {
+		return user
+	}
+	owned := selector.Owned(d.history(), d.config.Group, l.member.group, l.place.topic)
+	if owned == "" {
+		return user
+	}
+	expression, ok := selector.And(user.GetExpression(), owned), true
+	if user.GetType() != v2.FilterType_SQL {
+		expression, _, ok = selector.AndTags(user.GetExpression(), owned)
+	}
+	if !ok {
+		return user
+	}
+	return &v2.FilterExpression{Type: v2.FilterType_SQL, Expression: expression}
+}
+
+// withoutFilter reports whether to repeat a refused request with only the user's filter, because
+// the added expression may be the reason. If the broker refuses that request as well, there is
+// another reason.
+func (l *line) withoutFilter(err error) bool {
+	_, refused := errors.AsType[*golang.ErrRpcStatus](err)
+	if !refused || !l.plain && l.filter() == l.subscription.filter {
+		return false
+	}
+	l.plain, l.refused = !l.plain, nil
+	if l.plain {
+		l.refused = err
+	}
+	return l.plain
+}
