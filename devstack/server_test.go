@@ -77,7 +77,7 @@ func TestHTTP(t *testing.T) {
 		{"GET", "/v1/cs/configs?dataId=none&group=G", nil, 404, "config data not exist"},
 		{"GET", "/v1/cs/configs?search=blur&dataId=*&group=&pageNo=1&pageSize=5", nil, 410, "Gone"},
 		{"GET", "/v3/admin/cs/config/list?search=blur&dataId=d&groupName=G", nil, 200, `"dataId":"d"`},
-		{"POST", "/v1/cs/configs", url.Values{"dataId": {"d"}, "group": {group}}, 400, "content"},
+		{"POST", "/v1/cs/configs", url.Values{"dataId": {"d"}, "group": {group}}, 400, "Bad Request"},
 		{"DELETE", "/v1/cs/configs?dataId=d&group=G", nil, 200, "true"},
 		{"GET", "/v3/admin/cs/config?dataId=d&groupName=G", nil, 404, "Config not exist"},
 		{"GET", "/v1/ns/instance/list?serviceName=G@@svc", nil, 200, `"weight":1`},

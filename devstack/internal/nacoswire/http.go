@@ -78,9 +78,14 @@ const (
 // httpGone answers requests that exist only in the newer API. Nacos 3 answers in the same way,
 // unless it is configured to support older clients.
 func (s *Server) httpGone(w http.ResponseWriter, r *http.Request) {
-	writeJSON(w, http.StatusGone, map[string]any{
-		"timestamp": s.clock.now().UTC().Format("2006-01-02T15:04:05.000Z07:00"), "status": http.StatusGone,
-		"error": http.StatusText(http.StatusGone), "path": r.URL.Path,
+	s.writeStatus(w, r, http.StatusGone)
+}
+
+// writeStatus writes the general error page of Nacos, which has no reason.
+func (s *Server) writeStatus(w http.ResponseWriter, r *http.Request, status int) {
+	writeJSON(w, status, map[string]any{
+		"timestamp": s.clock.now().UTC().Format("2006-01-02T15:04:05.000Z07:00"), "status": status,
+		"error": http.StatusText(status), "path": r.URL.Path,
 	})
 }
 

@@ -124,6 +124,8 @@ func (s *Server) httpPublish(w http.ResponseWriter, r *http.Request) {
 	switch err := s.publishForm(r); {
 	case errors.Is(err, errCAS):
 		http.Error(w, "false", http.StatusInternalServerError)
+	case errors.Is(err, errNoContent):
+		s.writeStatus(w, r, http.StatusBadRequest)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	default:

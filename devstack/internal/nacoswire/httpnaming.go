@@ -128,12 +128,11 @@ func (s *Server) httpServices(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) httpAdminServices(w http.ResponseWriter, r *http.Request) {
-	group := first(r, "groupNameParam", "groupName")
-	names := s.naming.names(r.FormValue("namespaceId"), group)
+	names := s.naming.search(r.FormValue("namespaceId"), r.FormValue("groupNameParam"), r.FormValue("serviceNameParam"))
 	no, size := number(r, "pageNo", 1), number(r, "pageSize", 100)
 	items := []map[string]any{}
-	for _, name := range page(names, no, size) {
-		all := s.naming.instances(NewServiceKey(r.FormValue("namespaceId"), group, name))
+	for _, key := range page(names, no, size) {
+		all := s.naming.instances(key)
 		clusters, healthy := map[string]bool{}, 0
 		for _, in := range all {
 			clusters[in.ClusterName] = true
@@ -142,7 +141,7 @@ func (s *Server) httpAdminServices(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 		items = append(items, map[string]any{
-			"name": name, "groupName": normalGroup(group), "clusterCount": len(clusters), "ipCount": len(all),
+			"name": key.Name, "groupName": key.Group, "clusterCount": len(clusters), "ipCount": len(all),
 			"healthyInstanceCount": healthy, "triggerFlag": "false",
 		})
 	}

@@ -1,9 +1,11 @@
 package nacoswire
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -231,6 +233,19 @@ func (s *namingStore) names(namespace, group string) []string {
 	}
 	slices.Sort(names)
 	return names
+}
+
+// search returns the services with instances whose group and name contain the given texts, sorted.
+func (s *namingStore) search(namespace, group, name string) (found []ServiceKey) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for k, svc := range s.services {
+		if k.Namespace == normalNamespace(namespace) && strings.Contains(k.Group, group) && strings.Contains(k.Name, name) && len(svc.all) > 0 {
+			found = append(found, k)
+		}
+	}
+	slices.SortFunc(found, func(a, b ServiceKey) int { return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Name, b.Name)) })
+	return found
 }
 
 func (s *namingStore) subscribers(k ServiceKey) int {
