@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"strconv"
 	"strings"
 
@@ -18,7 +19,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
+
+// The credentials for a real Nacos that requires a login. Child processes inherit them.
+var nacosUser, nacosPassword = os.Getenv(nacos.EnvUsername), os.Getenv(nacos.EnvPassword)
+
+func nacosConfig(address, group, cacheDir string) nacos.Config {
+	return nacos.Config{Address: address, Group: group, CacheDir: cacheDir, Username: nacosUser, Password: nacosPassword}
+}
 
 // backend is the Nacos and the RocketMQ of the demo: those of the devstack, in this process, or
 // real servers. The demo keeps all its documents and registrations in separate groups.
@@ -131,6 +140,7 @@ func (b *backend) configClient() (config_client.IConfigClient, error) {
 	}
 	return clients.NewConfigClient(vo.NacosClientParam{
 		ClientConfig: constant.NewClientConfig(constant.WithCacheDir(b.dir), constant.WithLogDir(b.dir),
+			constant.WithUsername(nacosUser), constant.WithPassword(nacosPassword),
 			constant.WithNotLoadCacheAtStart(true), constant.WithLogLevel("error")),
 		ServerConfigs: []constant.ServerConfig{*constant.NewServerConfig(host, port)},
 	})

@@ -46,10 +46,12 @@ func newInstance(spec childSpec, opts ...dubbo.InstanceOption) (*dubbo.Instance,
 		dubbo.WithRemoteMetadata(), // otherwise dubbo-go opens a port on all network interfaces
 		dubbo.WithRegistry(
 			dubboregistry.WithNacos(), dubboregistry.WithAddress(spec.Nacos), dubboregistry.WithGroup(spec.RegistryGroup),
+			dubboregistry.WithUsername(nacosUser), dubboregistry.WithPassword(nacosPassword),
 			dubboregistry.WithRegisterInterface(), dubboregistry.WithoutUseAsConfigCenter(), dubboregistry.WithoutUseAsMetaReport(),
 		),
 		dubbo.WithMetadataReport(
 			metadata.WithNacos(), metadata.WithAddress(spec.Nacos), metadata.WithGroup(spec.RegistryGroup),
+			metadata.WithUsername(nacosUser), metadata.WithPassword(nacosPassword),
 		),
 		dubbo.WithLogger(dubbolog.WithZap(), dubbolog.WithLevel("error")),
 	}

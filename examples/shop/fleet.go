@@ -71,6 +71,14 @@ func (f *processGroup) startServices(ctx context.Context, match func(service, sd
 				}
 				started = append(started, p)
 			}
+			// Each connection logs in, and Nacos hashes the password each time. A small server
+			// cannot do this for all processes at once within the clients' timeout.
+			if nacosUser == "" {
+				continue
+			}
+			if err := waitReady(ctx, started...); err != nil {
+				return err
+			}
 		}
 	}
 	return waitReady(ctx, started...)

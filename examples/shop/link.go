@@ -12,7 +12,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
@@ -41,7 +40,7 @@ type link struct {
 func follow(spec childSpec) (*link, error) {
 	dir := spec.ownDir()
 	app, err := bluegreen.Start(spec.Service, bluegreen.WithStopLimit(stopLimit), bluegreen.WithoutAdapters(),
-		bluegreen.WithNacos(nacos.Config{Address: spec.Nacos, Group: spec.RulesGroup, CacheDir: spec.Dir}),
+		bluegreen.WithNacos(nacosConfig(spec.Nacos, spec.RulesGroup, spec.Dir)),
 		bluegreen.WithClient(sdk.WithLastGoodFile(filepath.Join(dir, "last-good.yaml")), sdk.WithPollInterval(pollInterval)))
 	if err != nil {
 		return nil, err
@@ -57,7 +56,7 @@ func install(spec childSpec) (*link, error) {
 		return nil, err
 	}
 	dir := spec.ownDir()
-	nacosRegistry := rpc.Registry{Address: spec.Nacos, CacheDir: filepath.Join(dir, "cache"), LogDir: filepath.Join(dir, "log")}
+	nacosRegistry := rpc.Registry{Address: spec.Nacos, Username: nacosUser, Password: nacosPassword, CacheDir: filepath.Join(dir, "cache"), LogDir: filepath.Join(dir, "log")}
 	l.installed, err = rpc.Install(l.tracer, []rpc.Registry{nacosRegistry},
 		rpc.WithShutdown(graceful_shutdown.WithConsumerUpdateWaitTime(time.Second)),
 		rpc.WithRegistryOptions(registry.WithFullWeight(fullWeight), registry.WithReconcileInterval(reconcileInterval)))

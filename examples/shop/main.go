@@ -57,7 +57,7 @@ func parse(args []string) (options, error) {
 	var o options
 	fs := flag.NewFlagSet("shop", flag.ContinueOnError)
 	fs.BoolVar(&o.fast, "fast", false, "shorter holds, for continuous integration")
-	fs.StringVar(&o.nacos, "nacos", "", "host:port of a real Nacos; default: the devstack in this process")
+	fs.StringVar(&o.nacos, "nacos", "", "host:port of a real Nacos (login: $BLUE_GREEN_NACOS_USERNAME, $BLUE_GREEN_NACOS_PASSWORD); default: the devstack in this process")
 	fs.StringVar(&o.rocketmq, "rocketmq", "", "host:port of a real RocketMQ name server; default: the devstack in this process")
 	fs.StringVar(&o.id, "run", fmt.Sprintf("%08x", rand.Uint32()), "end of this run's groups in Nacos, BLUE_GREEN_… and SHOP_…")
 	fs.StringVar(&o.json, "json", "", "file that the verdict is written to")

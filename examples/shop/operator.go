@@ -21,7 +21,7 @@ const (
 
 // openOperator returns the store that controls the channels, and a function that closes it.
 func openOperator(b *backend, published func(time.Time), on func(store.Event)) (*store.Store, func(context.Context) error, error) {
-	n, err := nacos.Open(nacos.Config{Address: b.addr, Group: b.rulesGroup, CacheDir: b.dir})
+	n, err := nacos.Open(nacosConfig(b.addr, b.rulesGroup, b.dir))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -16,7 +16,6 @@ import (
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 // panel shows the release in a browser. The demo and the user of the panel control the same runner.
@@ -34,11 +33,11 @@ func openPanel(ctx context.Context, address string, s *store.Store, brokers hand
 	if err != nil {
 		return nil, err
 	}
-	jobs, err := jobnacos.Open(nacos.Config{Address: d.backend.addr, Group: d.backend.rulesGroup, CacheDir: d.backend.dir})
+	jobs, err := jobnacos.Open(nacosConfig(d.backend.addr, d.backend.rulesGroup, d.backend.dir))
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	records := &webregistry.Records{Nacos: nacos.Config{Address: d.backend.addr}, Group: d.backend.registryGroup}
+	records := &webregistry.Records{Nacos: nacosConfig(d.backend.addr, "", ""), Group: d.backend.registryGroup}
 	w, err := web.New(s, web.WithTraffic(d.traffic), web.WithExplain(webregistry.Explainer(s, records.Instances).Explain), web.WithJobs(webjob.List(s.Rules, jobs)),
 		web.WithServices(records.Services), web.WithRisks(webmq.Risks), web.WithMessages(webmq.List(s, brokers)), web.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
-	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 // Every few seconds, order settles with payment. This is a timed job with eight shards, which the
@@ -32,7 +31,7 @@ func installSettlement(l *link, spec childSpec, below map[string]*stub, report *
 	if spec.Service != settler {
 		return nil
 	}
-	coordinator, err := jobnacos.Open(nacos.Config{Address: spec.Nacos, Group: spec.RulesGroup, CacheDir: spec.Dir})
+	coordinator, err := jobnacos.Open(nacosConfig(spec.Nacos, spec.RulesGroup, spec.Dir))
 	if err != nil {
 		return err
 	}
