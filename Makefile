@@ -11,10 +11,10 @@ MODULES := tools integration benchmarks benchmarks/lanes deploy/kubernetes deplo
 RACY := github.com/nacos-group/nacos-sdk-go|dubbo.apache.org/dubbo-go|github.com/dubbogo|github.com/apache/dubbo-getty|github.com/apache/rocketmq-client-go/v2/internal/remote
 
 .DEFAULT_GOAL := help
-.PHONY: help test race lint integration soak shop fuzz bench clean
+.PHONY: help test race lint integration other-servers soak shop fuzz bench clean
 
 help: ## Show this list
-	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-12s %s\n", $$1, $$2}'
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-14s %s\n", $$1, $$2}'
 
 # Most tests wait rather than compute, so packages run side by side. The time limit is for
 # tests that hang, not for slow machines.
@@ -42,10 +42,15 @@ bin/golangci-lint: tools/go.mod
 integration: ## Suites against a real Nacos, RocketMQ and ZooKeeper; needs JDK 17, Maven and Chromium
 	cd integration && $(GO) run ./cmd/suites
 
+other-servers: ## The same suites on a Nacos that requires a login, and the message ledger on RocketMQ 4.9
+	cd integration && BLUEGREEN_ROCKETMQ=4 $(GO) run ./cmd/suites ./mqledger ./shop
+	BLUEGREEN_NACOS_LOGIN=1 $(MAKE) integration
+
 soak: ## The long form of all tests: exhaustive models, thousands of schedules; takes hours
 	BLUEGREEN_SOAK=1 $(GO) test -vet=off -count=1 -timeout 5h ./...
 	BLUEGREEN_SOAK=1 $(GO) test -C benchmarks -count=1 -timeout 1h ./release
 	BLUEGREEN_SOAK=1 $(MAKE) integration
+	$(MAKE) other-servers
 
 shop: ## A whole release on the built-in servers; ARGS="-fast"
 	$(GO) run ./examples/shop $(ARGS)

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/coordtest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
@@ -39,7 +40,7 @@ func open(t testing.TB, cfg sdknacos.Config) *jobnacos.Coordinator {
 // testCoordinator runs the common suite for coordinators with job/nacos. The in-memory coordinator
 // and the devstack pass the same suite.
 func testCoordinator(t *testing.T, n realNacos) {
-	cfg := sdknacos.Config{Address: net.JoinHostPort(n.through.IpAddr, strconv.FormatUint(n.through.Port, 10))}
+	cfg := sdknacos.Config{Address: net.JoinHostPort(n.through.IpAddr, strconv.FormatUint(n.through.Port, 10)), Username: login.User, Password: login.Password}
 	t.Run("one address", func(t *testing.T) { oneAddress(t, cfg) })
 	t.Run("missing namespace", func(t *testing.T) { missingNamespace(t, cfg) })
 	t.Run("jobs", func(t *testing.T) { jobs(t, cfg) })

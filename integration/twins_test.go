@@ -15,6 +15,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -33,7 +34,7 @@ func TestPublicNamespaceOfACluster(t *testing.T) {
 	if err := s.Configure("nacos.config.namespace.compatible.mode", "true"); err != nil {
 		t.Fatal(err)
 	}
-	n, err := sdknacos.Open(sdknacos.Config{Address: s.Addr(), Group: "TWINS", Logger: slog.New(slog.DiscardHandler)})
+	n, err := sdknacos.Open(sdknacos.Config{Address: s.Addr(), Group: "TWINS", Username: login.User, Password: login.Password, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

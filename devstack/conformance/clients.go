@@ -21,6 +21,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 )
 
 // suite is one run against one target.
@@ -67,6 +68,7 @@ func (s *suite) param(t testing.TB, namespace string) vo.NacosClientParam {
 		ClientConfig: &constant.ClientConfig{
 			TimeoutMs: 5_000, NamespaceId: namespace, CacheDir: dir, LogDir: dir, LogLevel: "error",
 			NotLoadCacheAtStart: true, UpdateCacheWhenEmpty: true, DisableUseSnapShot: true, UpdateThreadNum: 1,
+			Username: login.User, Password: login.Password,
 		},
 	}
 }

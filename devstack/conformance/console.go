@@ -15,6 +15,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/types/known/anypb"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 )
 
 func (s *suite) edit(t testing.TB, svc Service, e Edit) {
@@ -205,7 +207,13 @@ func (s *suite) registerAndFallSilent(t testing.TB, svc Service, i instance) {
 		Ip: i.ip, Port: i.port, Weight: i.weight, Enable: true, Healthy: true, Ephemeral: true,
 	})
 	eventuallyNone(t, "raw registration", func() string { // the server does not acknowledge the setup
-		resp, err := unary.Request(ctx, message(t, "InstanceRequest", req))
+		token, err := login.Token(ctx, s.HTTP)
+		if err != nil {
+			return err.Error()
+		}
+		payload := message(t, "InstanceRequest", req)
+		payload.Metadata.Headers = map[string]string{"accessToken": token}
+		resp, err := unary.Request(ctx, payload)
 		if err != nil {
 			return err.Error()
 		}

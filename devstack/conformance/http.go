@@ -11,11 +11,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 )
 
 // changing lists the fields that have another value in each answer, such as times. The comparison
 // replaces these values by a placeholder.
-var changing = []string{"id", "timestamp", "createTime", "modifyTime", "lastRefTime", "createIp"}
+var changing = []string{"id", "timestamp", "createTime", "modifyTime", "lastRefTime", "createIp", "createUser"}
 
 const placeholder = "any"
 
@@ -78,7 +80,7 @@ func answers(id string, svc Service) []answer {
 		{"GET", "/v3/admin/cs/config/list", with(config, "search", "accurate", "pageNo", "1", "pageSize", "5"), "", 200,
 			`{"code":0,"message":"success","data":{"totalCount":1,"pageNumber":1,"pagesAvailable":1,"pageItems":[{` + item + `}]}}`},
 		{"GET", "/v3/admin/cs/config", config, "", 200, `{"code":0,"message":"success","data":{` + item + `,
-			"content":"a=b&c","desc":null,"encryptedDataKey":"","createUser":null,"createIp":"any","configTags":null}}`},
+			"content":"a=b&c","desc":null,"encryptedDataKey":"","createUser":"any","createIp":"any","configTags":null}}`},
 		{"POST", "/v3/admin/cs/config", with(config, "content", "x"), "wrong", 500,
 			`{"code":20005,"message":"resource conflict","data":"Cas publish fail, server md5 may have changed."}`},
 		{"GET", "/v1/cs/configs", old, "", 200, "a=b&c"},
@@ -87,6 +89,7 @@ func answers(id string, svc Service) []answer {
 		{"GET", "/v3/admin/cs/config", config, "", 404, `{"code":20004,"message":"resource not found","data":"Config not exist, please publish Config first."}`},
 		{"GET", "/v1/cs/configs", old, "", 404, "config data not exist"},
 		{"POST", "/v3/admin/cs/config", config, "", 400, `{"code":10000,"message":"parameter missing","data":"Required parameter 'content' type String is not present"}`},
+		{"POST", "/v1/cs/configs", old, "", 400, `{"timestamp":"any","status":400,"error":"Bad Request","path":"PATH"}`},
 		{"POST", "/v1/cs/configs", with(old, "content", "x"), "", 200, "true"},
 		{"POST", "/v1/cs/configs", with(old, "content", "y"), "wrong", 500, "false"},
 		{"DELETE", "/v1/cs/configs", old, "", 200, "true"},
@@ -111,7 +114,9 @@ func answers(id string, svc Service) []answer {
 		{"GET", "/v3/admin/ns/service", record, "", 200, `{"code":0,"message":"success","data":{"namespaceId":"public","serviceName":"SERVICE","groupName":"SGROUP",
 			"clusterMap":{"DEFAULT":{"clusterName":"DEFAULT","healthChecker":{"type":"TCP"},"healthyCheckPort":80,"useInstancePortForCheck":true,"metadata":{},"hosts":null}},
 			"metadata":{},"protectThreshold":0,"selector":{"type":"none","contextType":"NONE"},"ephemeral":true}}`},
-		{"GET", "/v3/admin/ns/service/list", url.Values{"groupNameParam": {svc.Group}, "pageNo": {"1"}, "pageSize": {"5"}}, "", 200,
+		{"GET", "/v3/admin/ns/service/list", url.Values{"groupNameParam": {svc.Group}, "serviceNameParam": {"none"}, "pageNo": {"1"}, "pageSize": {"5"}}, "", 200,
+			`{"code":0,"message":"success","data":{"totalCount":0,"pageNumber":1,"pagesAvailable":0,"pageItems":[]}}`},
+		{"GET", "/v3/admin/ns/service/list", url.Values{"groupNameParam": {svc.Group[1:]}, "serviceNameParam": {svc.Name[1:]}, "pageNo": {"1"}, "pageSize": {"5"}}, "", 200,
 			`{"code":0,"message":"success","data":{"totalCount":1,"pageNumber":1,"pagesAvailable":1,"pageItems":[
 			{"name":"SERVICE","groupName":"SGROUP","clusterCount":1,"ipCount":1,"healthyInstanceCount":1,"triggerFlag":"false"}]}}`},
 		{"PUT", "/v3/admin/ns/instance", with(record, "ip", "10.0.0.1", "port", "20000"), "", 200, `{"code":0,"message":"success","data":"ok"}`},
@@ -133,7 +138,7 @@ func (s *suite) ask(t *testing.T, a answer) (status int, body string) {
 	if a.compared != "" {
 		req.Header.Set("casMd5", a.compared)
 	}
-	res, err := http.DefaultClient.Do(req)
+	res, err := login.Do(http.DefaultClient, req)
 	if err != nil {
 		return 0, err.Error()
 	}

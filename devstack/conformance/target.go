@@ -19,6 +19,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 )
 
 // Target is the tested server.
@@ -155,7 +156,7 @@ const (
 )
 
 func (a httpAdmin) do(req *http.Request, data any) error {
-	resp, err := a.client.Do(req)
+	resp, err := login.Do(a.client, req)
 	if err != nil {
 		return err
 	}

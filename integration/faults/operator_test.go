@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	rules "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -39,7 +40,7 @@ func operate(raw string) error {
 	if err := json.Unmarshal([]byte(raw), &o); err != nil {
 		return err
 	}
-	n, err := rules.Open(rules.Config{Address: o.Address, Group: rulesGroup, CacheDir: o.Dir, LogDir: o.Dir})
+	n, err := rules.Open(rules.Config{Address: o.Address, Group: rulesGroup, Username: login.User, Password: login.Password, CacheDir: o.Dir, LogDir: o.Dir})
 	if err != nil {
 		return err
 	}

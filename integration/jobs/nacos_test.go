@@ -11,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -128,7 +129,7 @@ func written(t *testing.T, server *nacos.Server, group, id string) int {
 		t.Fatal(err)
 	}
 	req.Close = true
-	res, err := http.DefaultClient.Do(req)
+	res, err := login.Do(http.DefaultClient, req)
 	if err != nil {
 		t.Fatal(err)
 	}

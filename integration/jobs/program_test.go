@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -45,7 +46,7 @@ type program struct {
 func (p *program) group() string { return "JOBS_" + p.Service }
 
 func (p *program) nacos() sdknacos.Config {
-	return sdknacos.Config{Address: p.Address, Group: p.group(), CacheDir: p.Dir}
+	return sdknacos.Config{Address: p.Address, Group: p.group(), CacheDir: p.Dir, Username: login.User, Password: login.Password}
 }
 
 func (p *program) schedule() job.Schedule {

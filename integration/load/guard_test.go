@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/registry"
@@ -110,7 +111,7 @@ func TestGuardedServiceFollows(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.rules = source
-	api, err := guard.NewAdmin(guard.AdminConfig{Addresses: []string{f.server.Addr()}, Client: &http.Client{Timeout: eventually.Limit}})
+	api, err := guard.NewAdmin(guard.AdminConfig{Addresses: []string{f.server.Addr()}, Username: login.User, Password: login.Password, Client: &http.Client{Timeout: eventually.Limit}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -165,7 +166,9 @@ func (f *processGroup) release(api *guard.Admin) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		out, err := exec.CommandContext(t.Context(), exe, "registry", "guard", guarded, "--release", "--wait", "70s", "--nacos", f.server.Addr()).CombinedOutput()
+		cmd := exec.CommandContext(t.Context(), exe, "registry", "guard", guarded, "--release", "--wait", "70s", "--nacos", f.server.Addr())
+		cmd.Env = login.Environ()
+		out, err := cmd.CombinedOutput()
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}

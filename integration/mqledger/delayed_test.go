@@ -223,6 +223,9 @@ func testDelayedListed(t *testing.T, names []string) {
 		Group: name, Broker: rocketmq.BrokerName, Topic: name, LogOffset: position, Level: rocketmq.CommonHourLevel, MaxTries: 1,
 	}))
 	want := map[string]int64{"listed#18": 1, "listed#19": 1, "listed": 1, "%RETRY%listed#2": 1}
+	if rocketmq.IsVersion4 {
+		delete(want, "listed") // it has no timers
+	}
 	eventually.NoError(t, "all are listed", func() error {
 		got := map[string]int64{}
 		err := admin.Delayed(t.Context(), func(topic string, s *mq.Stamp, n int64) {

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
@@ -60,7 +61,8 @@ func testLane(t *testing.T, names []string) {
 		do(t, operator.CloseLane(t.Context(), "f-1"))
 		do(t, migrator.Lanes(t.Context()))
 		do(t, migrator.EndLane(t.Context(), "f-1"))
-		if g, err := admin.LookLane(t.Context(), "f-1", sub); err != nil || len(g.Missing) != 1 || len(g.Retries) > 0 || !g.Queues[0].Unread {
+		// RocketMQ 4 shows a missing offset as 0.
+		if g, err := admin.LookLane(t.Context(), "f-1", sub); err != nil || len(g.Missing) != 1 || len(g.Retries) > 0 || g.Queues[0].Next > 0 || !g.Queues[0].Unread && !rocketmq.IsVersion4 {
 			t.Errorf("%+v, %v: want nothing left of the lane", g, err)
 		}
 		if got := lane.count(); got != 11*(round+1)+1 || lane.failed != round+1 {

@@ -53,7 +53,7 @@ func TestOnTheRealBroker(t *testing.T) {
 }
 
 // TestReleases uses a separate broker, because it restarts it. The broker answers with binary
-// headers.
+// headers; RocketMQ 4 answers in the format of the request.
 func TestReleases(t *testing.T) {
 	t.Parallel()
 	opts := rocketmq.Common()
@@ -63,7 +63,7 @@ func TestReleases(t *testing.T) {
 	s := rocketmq.RunT(t, opts)
 	raw := remoting.NewClient(remoting.Options{Timeout: eventually.Limit})
 	defer raw.Close()
-	if answer, err := raw.Call(t.Context(), s.Broker().Addr(), remoting.ReqGetAllGroups, nil, nil); err != nil || !answer.Binary {
+	if answer, err := raw.Call(t.Context(), s.Broker().Addr(), remoting.ReqGetAllGroups, nil, nil); err != nil || !answer.Binary && !rocketmq.IsVersion4 {
 		t.Fatalf("the broker does not answer with a binary header: %v", err)
 	}
 	testReleases(t, broker{

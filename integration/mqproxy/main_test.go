@@ -37,9 +37,13 @@ const (
 var colors = []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green}
 
 func TestOnTheRealProxy(t *testing.T) {
+	if rocketmq.IsVersion4 {
+		t.Skip("RocketMQ 4 has no proxy")
+	}
 	s := rocketmq.Shared(t)
 	for name, test := range map[string]func(*testing.T, *rocketmq.Server){
 		"memberships": testMemberships, "release": testRelease, "lane": testLane, "retry topic": testRetryTopic, "waiting retry": testWaitingRetry,
+		"version": testVersion,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // a member without messages needs seconds to leave

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/mqledger"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq5"
@@ -74,6 +75,25 @@ func testRelease(t *testing.T, s *rocketmq.Server) {
 	w.checkFilter()
 }
 
+// testVersion reads the broker's version through a proxy in the broker's process.
+func testVersion(t *testing.T, s *rocketmq.Server) {
+	do(t, s.CreateTopic(t.Context(), "proxy-version", 1))
+	_, both := s.Proxy()
+	proxied := remoting.NewProxied([]string{both}, remoting.Options{})
+	defer proxied.Close()
+	var got int
+	eventually.NoError(t, "read the version", func() error {
+		route, err := proxied.Route(t.Context(), "proxy-version")
+		if err == nil {
+			got, err = proxied.BrokerVersion(t.Context(), route.Brokers[0], route.Topic)
+		}
+		return err
+	})
+	if want := remoting.Version531 + 4; got != want { // each release and each snapshot has a number
+		t.Errorf("RocketMQ %s has the version number %d, want %d", rocketmq.Version, got, want)
+	}
+}
+
 // checkFilter checks that the broker did not deliver messages to groups that do not own them.
 func (w *testSubscriber) checkFilter() {
 	for _, c := range sdk.Colors {
@@ -108,7 +128,7 @@ func newTestSubscriber(t *testing.T, s *rocketmq.Server) *testSubscriber {
 		client := newClient(t, sdk.Identity{Service: service, Color: c}, w.source)
 		follower := mq.Follow(client)
 		d, err := rmq5.New(tracing.New(client), rmq5.WithHistory(follower.History)).Driver(rmq5.Config{
-			Group: orders.Group, Endpoint: both, BrokerFilter: true,
+			Group: orders.Group, Endpoint: both, NameServers: s.NameServer().Addr(),
 		})
 		do(t, err)
 		do(t, d.Subscribe(orders.Topic, nil, w.handler(c)))

@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 )
 
 // Instance is a record of a service in the admin API. The API also returns disabled records.
@@ -77,7 +79,7 @@ func (s *Server) admin(ctx context.Context, method, path string, form url.Values
 		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
 	req.Close = true
-	res, err := http.DefaultClient.Do(req)
+	res, err := login.Do(http.DefaultClient, req)
 	if err != nil {
 		return fmt.Errorf("nacos: admin: %w", err)
 	}

@@ -12,12 +12,15 @@ import (
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 )
 
 // Admin is the user that WithLogin creates.
 const (
-	Admin         = "nacos"
-	AdminPassword = "admin-password"
+	Admin         = login.Admin
+	AdminPassword = login.AdminPassword
 )
 
 // WithLogin returns the options of a server that requires a login. Its tokens expire after
@@ -27,12 +30,19 @@ func (o Options) WithLogin(tokenTTL time.Duration) Options {
 		"nacos.core.auth.enabled":                           "true",
 		"nacos.core.auth.admin.enabled":                     "true",
 		"nacos.core.auth.plugin.nacos.token.expire.seconds": strconv.Itoa(int(tokenTTL.Seconds())),
-		"nacos.core.auth.caching.enabled":                   "false",
 	}
 	maps.Copy(p, o.Properties)
 	o.Properties = p
 	o.Launched = func(ctx context.Context, s *Server) error {
-		return s.auth(ctx, http.MethodPost, "/v3/auth/user/admin", url.Values{"password": {AdminPassword}})
+		for { // a cluster first elects a leader, and servers cache users and roles for 15 s
+			err := s.auth(ctx, http.MethodPost, "/v3/auth/user/admin", url.Values{"password": {AdminPassword}})
+			if err == nil && login.IsRequired {
+				_, err = s.AdminList(ctx, probeGroup, probeName)
+			}
+			if err == nil || !pause.For(ctx, probeEvery) {
+				return err
+			}
+		}
 	}
 	client := o.Client
 	o.Client = func(c *constant.ClientConfig) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients"
@@ -62,19 +63,19 @@ func (s *Server) awaitNamingPush(ctx context.Context, param vo.NacosClientParam)
 	}
 	defer naming.OneByOne(writer.CloseClient)
 	pushed := make(chan struct{}, 1)
+	var subscribing atomic.Bool // the answer to a subscription is not a push
 	subscription := &vo.SubscribeParam{ServiceName: probeName, GroupName: probeGroup, SubscribeCallback: func(list []model.Instance, _ error) {
-		if len(list) > 0 {
+		if len(list) > 0 && !subscribing.Load() {
 			signal(pushed)
 		}
 	}}
 	defer func() { _ = watcher.Unsubscribe(subscription) }()
-	subscribed := false
 	write := func(i int) error {
-		// The server may refuse a subscription to an empty service at first. The next round tries
-		// again.
-		if !subscribed {
-			subscribed = watcher.Subscribe(subscription) == nil
-		}
+		// The server refuses a subscription until the client has logged in, and the client hides
+		// this. So each round subscribes again.
+		subscribing.Store(true)
+		_ = watcher.Subscribe(subscription)
+		subscribing.Store(false)
 		return register(writer, i)
 	}
 	defer func() {

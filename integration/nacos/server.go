@@ -31,6 +31,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 	"github.com/bluegreen-go/bluegreen/integration/internal/proc"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 )
 
 // Options configures a server. The zero value is suitable for most tests.
@@ -105,6 +106,9 @@ func Start(ctx context.Context, opts Options) (*Server, error) {
 
 // prepare creates the home directory of a server.
 func prepare(ctx context.Context, opts Options) (*Server, error) {
+	if login.IsRequired && opts.Launched == nil {
+		opts = opts.WithLogin(5 * time.Hour)
+	}
 	if opts.HeapMB == 0 {
 		opts.HeapMB = 512
 	}
@@ -171,6 +175,7 @@ func (s *Server) Stop() {
 		s.process.Kill()
 	}
 	s.stopped = true
+	login.Forget(s.Addr())
 	_ = os.RemoveAll(s.home)
 	_ = s.claim.Close()
 }

@@ -16,6 +16,7 @@ import (
 	realnacos "github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/panel/webregistry"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -26,7 +27,7 @@ func newNacosPanel(t *testing.T, opts ...web.Option) *testPanel {
 	t.Helper()
 	t.Parallel()
 	cfg := nacos.Config{
-		Address: realnacos.Shared(t).Addr(), Namespace: "panel", Group: "PANEL_" + rand.Text(),
+		Address: realnacos.Shared(t).Addr(), Namespace: "panel", Group: "PANEL_" + rand.Text(), Username: login.User, Password: login.Password,
 		Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler),
 	}
 	backend, err := nacos.Open(cfg)

@@ -3,12 +3,23 @@ package rocketmq
 import (
 	"context"
 	_ "embed"
+	"os"
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 )
 
-// Version is the RocketMQ version that Start runs.
+// Version is the RocketMQ version that Start runs by default.
 const Version = "5.3.3"
+
+// IsVersion4 is true if BLUEGREEN_ROCKETMQ=4 selects RocketMQ 4.9.7 for all servers. That version
+// has no proxy and no ACL 2.0, and it listens on all interfaces.
+var IsVersion4 = os.Getenv("BLUEGREEN_ROCKETMQ") == "4"
+
+//go:embed v4/pom.xml
+var pom4 []byte
+
+//go:embed v4/artifacts.sha256
+var sums4 []byte
 
 //go:embed pom.xml
 var pom []byte
@@ -17,6 +28,9 @@ var pom []byte
 var sums []byte
 
 func bundle() javabundle.Bundle {
+	if IsVersion4 {
+		return javabundle.Bundle{Name: "rocketmq-4.9.7", POM: pom4, Sums: sums4}
+	}
 	return javabundle.Bundle{Name: "rocketmq-" + Version, POM: pom, Sums: sums}
 }
 

@@ -46,11 +46,11 @@ func (s *Server) writeBroker() error {
 		// registration.
 		"registerNameServerPeriod": "10000",
 		// Each flush of the timer compares 40 MB and needs a second of CPU time.
-		"timerFlushIntervalMs":   "120000",
-		"storePathRootDir":       store,
-		"storePathCommitLog":     filepath.Join(store, "commitlog"),
-		"mapedFileSizeCommitLog": strconv.Itoa(16 << 20),
-		"mapedFileSizeConsumeQueue": strconv.Itoa(
+		"timerFlushIntervalMs":    "120000",
+		"storePathRootDir":        store,
+		"storePathCommitLog":      filepath.Join(store, "commitlog"),
+		"mappedFileSizeCommitLog": strconv.Itoa(16 << 20),
+		"mappedFileSizeConsumeQueue": strconv.Itoa(
 			20 * 15_000), // must be a multiple of 20 bytes, the size of an entry
 		"maxIndexNum":    "100000",
 		"maxHashSlotNum": "20000",
@@ -125,7 +125,25 @@ func (p *Part) write(properties map[string]string) error {
 	if err := os.MkdirAll(filepath.Join(p.home(), "tmp"), 0o750); err != nil {
 		return err
 	}
+	if IsVersion4 {
+		if err := p.writeLogConfig(); err != nil {
+			return err
+		}
+	}
 	return os.WriteFile(p.configFile(), []byte(text.String()), 0o600)
+}
+
+// writeLogConfig writes a file that RocketMQ 4 requires. Version 5 has it in its jars.
+func (p *Part) writeLogConfig() error {
+	const text = `<configuration>
+  <appender name="out" class="ch.qos.logback.core.ConsoleAppender"><encoder><pattern>%d %p %m%n</pattern></encoder></appender>
+  <root level="WARN"><appender-ref ref="out"/></root>
+</configuration>`
+	dir := filepath.Join(p.home(), "conf")
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, "logback_"+p.folder+".xml"), []byte(text), 0o600)
 }
 
 func (p *Part) configFile() string { return filepath.Join(p.home(), p.folder+".conf") }

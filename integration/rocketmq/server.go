@@ -30,6 +30,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
+	"github.com/bluegreen-go/bluegreen/integration/loopback"
 )
 
 // BrokerName and ClusterName are the names in routes. The devstack uses the same names.
@@ -112,6 +113,9 @@ func Start(ctx context.Context, opts Options) (*Server, error) {
 
 // prepare creates the home directory of a server.
 func prepare(ctx context.Context, opts Options) (*Server, error) {
+	if IsVersion4 && !loopback.Private() {
+		return nil, errors.New("rocketmq: version 4 listens on all interfaces; start it in a private network, as cmd/suites does")
+	}
 	if opts.HeapMB == 0 {
 		opts.HeapMB = 256
 	}

@@ -41,7 +41,7 @@ var shared struct {
 // test or the module has created them.
 func Common() Options {
 	return Options{
-		NoAutoTopics: true, NoAutoGroups: true, Proxy: true,
+		NoAutoTopics: true, NoAutoGroups: true, Proxy: !IsVersion4,
 		DelayLevels: slices.Concat(slices.Repeat([]time.Duration{time.Second}, CommonDelayLevel-1),
 			slices.Repeat([]time.Duration{CommonDelay}, CommonHourLevel-CommonDelayLevel), []time.Duration{time.Hour, time.Hour}),
 		Properties: map[string]string{

@@ -42,6 +42,7 @@ func newSecuredServer(t *testing.T, ttl time.Duration) *securedServer {
 	w.server = nacos.RunT(t, nacos.Options{Properties: map[string]string{
 		tls + "enableTls": "true", tls + "compatibility": "true",
 		tls + "certChainFile": "file:" + w.files.ServerCert, tls + "certPrivateKey": "file:" + w.files.ServerKey,
+		"nacos.core.auth.caching.enabled": "false", // so that new roles apply at once
 	}}.WithLogin(ttl))
 	w.admin = sdknacos.Config{
 		Address: w.server.Addr(), Username: nacos.Admin, Password: nacos.AdminPassword, Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler),

@@ -12,6 +12,8 @@ import (
 	"runtime"
 	"strings"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 )
 
 // Config describes the process to start.
@@ -50,7 +52,7 @@ type Process struct {
 func Start(cfg Config) (*Process, error) {
 	cmd := exec.Command(cfg.Path, cfg.Args...)
 	cmd.Dir = cfg.Dir
-	cmd.Env = append(os.Environ(), cfg.Env...)
+	cmd.Env = append(login.Environ(), cfg.Env...)
 	cmd.Stdin = cfg.Stdin
 	p := &Process{cmd: cmd, prep: cfg.Enter, log: newLog(cfg.Output), done: make(chan struct{})}
 	cmd.Stdout, cmd.Stderr = p.log, p.log

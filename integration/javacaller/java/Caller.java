@@ -12,6 +12,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Properties;
 import java.util.TreeMap;
 import org.apache.dubbo.config.ApplicationConfig;
 import org.apache.dubbo.config.ReferenceConfig;
@@ -65,6 +66,8 @@ public final class Caller {
         boolean byInterface = setting("mode").equals("interface");
         application.setRegisterMode(byInterface ? "interface" : "instance");
         RegistryConfig where = new RegistryConfig("nacos://" + registry);
+        where.setUsername(System.getenv("BLUE_GREEN_NACOS_USERNAME"));
+        where.setPassword(System.getenv("BLUE_GREEN_NACOS_PASSWORD"));
         where.setGroup(setting("group"));
         where.setCheck(false);
         where.setUseAsMetadataCenter(!byInterface); // it has the applications of an interface
@@ -146,7 +149,13 @@ public final class Caller {
     }
 
     private static void watch(String service, String group) throws Exception {
-        if (naming == null) naming = NacosFactory.createNamingService(registry);
+        if (naming == null) {
+            Properties server = new Properties();
+            server.put("serverAddr", registry);
+            server.put("username", System.getenv("BLUE_GREEN_NACOS_USERNAME"));
+            server.put("password", System.getenv("BLUE_GREEN_NACOS_PASSWORD"));
+            naming = NacosFactory.createNamingService(server);
+        }
         naming.subscribe(service, group, event -> say(pushed(service, group, (NamingEvent) event)));
     }
 

@@ -20,6 +20,8 @@ public final class Provider {
         application.setRegisterMode(setting("mode"));
         if (!setting("metadata").isEmpty()) application.setMetadataType(setting("metadata"));
         RegistryConfig registry = new RegistryConfig("nacos://" + setting("registry"));
+        registry.setUsername(System.getenv("BLUE_GREEN_NACOS_USERNAME"));
+        registry.setPassword(System.getenv("BLUE_GREEN_NACOS_PASSWORD"));
         registry.setGroup(setting("group"));
         registry.setUseAsMetadataCenter(!setting("mode").equals("interface")); // it has the applications of an interface
         registry.setUseAsConfigCenter(false);

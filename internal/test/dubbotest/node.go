@@ -31,6 +31,7 @@ import (
 	gxtime "github.com/dubbogo/gost/time"
 
 	"github.com/bluegreen-go/bluegreen"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -283,7 +284,7 @@ func (n *node) registry() rpc.Registry {
 	if address == "" {
 		address = n.cfg.Registry
 	}
-	return rpc.Registry{Address: address, CacheDir: filepath.Join(n.cfg.Dir, "naming"), LogDir: filepath.Join(n.cfg.Dir, "log")}
+	return rpc.Registry{Address: address, Username: login.User, Password: login.Password, CacheDir: filepath.Join(n.cfg.Dir, "naming"), LogDir: filepath.Join(n.cfg.Dir, "log")}
 }
 
 func (n *node) stopOptions() []rpc.Option {
@@ -302,7 +303,8 @@ func (n *node) newInstance() (*dubbo.Instance, error) {
 		dubbo.WithName(n.cfg.App),
 		dubbo.WithRemoteMetadata(),
 		dubbo.WithRegistry(n.registryOptions(n.cfg.Registry)...),
-		dubbo.WithMetadataReport(metadata.WithNacos(), metadata.WithAddress(cmp.Or(n.cfg.Special.Metadata, n.cfg.Registry))),
+		dubbo.WithMetadataReport(metadata.WithNacos(), metadata.WithAddress(cmp.Or(n.cfg.Special.Metadata, n.cfg.Registry)),
+			metadata.WithUsername(login.User), metadata.WithPassword(login.Password)),
 		dubbo.WithLogger(dubbolog.WithZap(), dubbolog.WithLevel(cmp.Or(n.cfg.LogLevel, "error"))),
 	}
 	opts = append(opts, n.traced()...)
@@ -320,7 +322,7 @@ func (n *node) newInstance() (*dubbo.Instance, error) {
 
 func (n *node) registryOptions(address string) []dubboregistry.Option {
 	reg := []dubboregistry.Option{
-		dubboregistry.WithNacos(), dubboregistry.WithAddress(address),
+		dubboregistry.WithNacos(), dubboregistry.WithAddress(address), dubboregistry.WithUsername(login.User), dubboregistry.WithPassword(login.Password),
 		dubboregistry.WithoutUseAsConfigCenter(), dubboregistry.WithoutUseAsMetaReport(),
 	}
 	reg = append(reg, n.cfg.Special.registry(address)...)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/rpc/dubboyaml"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -64,7 +65,7 @@ func (y *YAML) tls() constant.TLSConfig {
 // rules returns the configuration of the Nacos with the rules.
 func (n *node) rules() nacos.Config {
 	cfg := nacos.Config{
-		Address: cmp.Or(n.cfg.Rules, n.cfg.Registry), Group: n.cfg.RulesGroup,
+		Address: cmp.Or(n.cfg.Rules, n.cfg.Registry), Group: n.cfg.RulesGroup, Username: login.User, Password: login.Password,
 		CacheDir: filepath.Join(n.cfg.Dir, "cache"), LogDir: filepath.Join(n.cfg.Dir, "log"),
 	}
 	if y := n.cfg.YAML; y != nil {

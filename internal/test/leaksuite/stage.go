@@ -1,6 +1,7 @@
 package leaksuite
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
@@ -42,7 +43,12 @@ func newStage(t *testing.T, addr string) *testCluster {
 	}
 	for _, c := range s.callers {
 		c.Ready()
-		eventually.True(t, c.name+" reaches both", func() bool { return len(c.Call(iface, "", 20, 4).Replies) == 2 })
+		eventually.NoError(t, c.name+" reaches both", func() error {
+			if got := c.Call(iface, "", 20, 4); len(got.Replies) != 2 {
+				return fmt.Errorf("got %+v", got)
+			}
+			return nil
+		})
 	}
 	return s
 }

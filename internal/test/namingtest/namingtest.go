@@ -11,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 )
 
@@ -19,7 +20,7 @@ func Open(t testing.TB, host string, port uint64) naming_client.INamingClient {
 	t.Helper()
 	client, err := clients.NewNamingClient(vo.NacosClientParam{
 		ServerConfigs: []constant.ServerConfig{*constant.NewServerConfig(host, port)},
-		ClientConfig: constant.NewClientConfig(constant.WithTimeoutMs(5000), constant.WithNotLoadCacheAtStart(true),
+		ClientConfig: constant.NewClientConfig(constant.WithTimeoutMs(5000), constant.WithNotLoadCacheAtStart(true), constant.WithUsername(login.User), constant.WithPassword(login.Password),
 			constant.WithUpdateCacheWhenEmpty(true), constant.WithCacheDir(tempdir.New(t)), constant.WithLogDir(tempdir.New(t)), constant.WithLogLevel("error")),
 	})
 	if err != nil {

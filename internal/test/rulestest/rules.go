@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -17,7 +18,7 @@ import (
 // Open connects to the rules in a group of the Nacos at addr until the test ends.
 func Open(t testing.TB, addr, group string) *nacos.Nacos {
 	t.Helper()
-	n, err := nacos.Open(nacos.Config{Address: addr, Group: group, CacheDir: tempdir.New(t)})
+	n, err := nacos.Open(nacos.Config{Address: addr, Group: group, Username: login.User, Password: login.Password, CacheDir: tempdir.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -25,7 +26,7 @@ func main() {
 	dir := flag.String("dir", "", "directory for files")
 	poll := flag.Duration("poll", 30*time.Second, "least time between two polls of the rules")
 	flag.Parse()
-	cfg := nacos.Config{Address: *address, Group: *group, CacheDir: *dir, Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))}
+	cfg := nacos.Config{Address: *address, Group: *group, CacheDir: *dir, Username: login.User, Password: login.Password, Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))}
 	if err := run(*service, *channel, *dir, *poll, cfg); err != nil {
 		fmt.Fprintln(os.Stderr, "reader:", err)
 		os.Exit(1)
