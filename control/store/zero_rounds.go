@@ -113,6 +113,9 @@ func (r *operation) awaitNoneInFlight(ctx context.Context, color sdk.Color, limi
 		})
 		r.forcedWaits = sub.forcedWaits
 		w, isWait := errors.AsType[*WaitError](err)
+		if isWait {
+			w.After = time.Since(began) // not only the last interval
+		}
 		if err == nil || last || !isWait || w.Cause != nil {
 			return err
 		}

@@ -65,3 +65,13 @@ func TestCloseRefreshesOutdatedReports(t *testing.T) {
 		}
 	})
 }
+
+func TestCloseReportsTheWholeWait(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.counter(w.active()).Begin(sdk.Blue)
+		_, err := w.another(WithTimeout(time.Minute)).Close(w.ctx, "checkout", sdk.Blue)
+		if got := mustFail[*WaitError](t, err, "busy").After; got < time.Minute {
+			t.Errorf("the error reports a wait of %s, want the limit of 1m", got)
+		}
+	})
+}
