@@ -273,6 +273,8 @@ func worthSending(sent, now *Report, spent map[string]reportBudget, rules *Rules
 		case !converged && (was.Revision != is.Revision || !slices.Equal(was.Blind, is.Blind)) && (s.blindAt.IsZero() || now.At.Sub(s.blindAt) >= blindEvery):
 			s.blindAt = now.At
 			worth = true
+		case converged && !slices.Equal(sent.Caps, now.Caps): // a process that starts during a drain gets no larger budget
+			s.edges++
 		case s.edges < edgeBudget && (activityChanged(rules.Channel(is.Channel), was, is) || workChanged(rules.Channel(is.Channel), now.Identity.Color, was.Work, is.Work)):
 			s.edges++
 			worth = true

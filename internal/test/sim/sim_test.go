@@ -21,6 +21,9 @@ func TestInvariants(t *testing.T) {
 				run(t, s.make(*flagSeed)).mustHold(t)
 				return
 			}
+			if seed, ok := rareSeeds[s.name]; ok {
+				run(t, s.make(seed)).mustHold(t)
+			}
 			var sum total
 			for seed := range uint64(runs) {
 				c := run(t, s.make(seed+1))
@@ -33,6 +36,12 @@ func TestInvariants(t *testing.T) {
 			sum.verify(t)
 		})
 	}
+}
+
+// rareSeeds adds schedules to the sample that few seeds produce.
+var rareSeeds = map[string]uint64{
+	"release, all callers report": 6,   // a process uses up its reports while it is busy
+	"release, a process restarts": 102, // a process adds its parts during a drain
 }
 
 // total contains the sums of all runs of a scenario.
