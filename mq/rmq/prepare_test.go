@@ -2,6 +2,7 @@ package rmq_test
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -77,5 +78,22 @@ func TestPrepareCopiesAttributes(t *testing.T) {
 	const want = `"attributes":{"a":"1"}`
 	if got := call(t, s, remoting.ReqGetGroupConfig, map[string]string{"group": "stock__blue"}, nil); !strings.Contains(got, want) {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// RocketMQ 4 refuses the name of the newer retry topic, and has its own flag to delete offsets.
+func TestEndLaneOnVersion4(t *testing.T) {
+	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock__lane_f-1"))
+	s.Control(remoting.ReqDeleteTopicBroker, func(r rocketmq.Request) rocketmq.Verdict {
+		return rocketmq.Verdict{Refuse: strings.Contains(r.Fields["topic"], "+"), Code: 1, Remark: "The specified topic contains illegal characters"}
+	})
+	s.Control(remoting.ReqDeleteGroup, func(r rocketmq.Request) rocketmq.Verdict {
+		return rocketmq.Verdict{Refuse: r.Fields["removeOffset"] != "true", Code: 1, Remark: "the offsets would stay"}
+	})
+	if err := newAdmin(t, s).EndLane(t.Context(), "f-1", stockOrders); err != nil {
+		t.Fatal(err)
+	}
+	if groups := s.Brokers()[0].Groups(); slices.Contains(groups, "stock__lane_f-1") {
+		t.Errorf("the broker has the groups %v, want that of the lane deleted", groups)
 	}
 }
