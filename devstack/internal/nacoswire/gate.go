@@ -5,6 +5,7 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
 )
@@ -25,9 +26,10 @@ type gate struct {
 
 type gatedConn struct {
 	net.Conn
-	gate *gate
-	once sync.Once
-	err  error
+	gate    *gate
+	once    sync.Once
+	err     error
+	isMuted atomic.Bool
 }
 
 func newGate(l net.Listener) *gate { return &gate{Listener: l, conns: map[string]*gatedConn{}} }
@@ -62,6 +64,23 @@ func (g *gate) refuse(on bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.closed = on
+}
+
+// mute makes all current connections discard their output.
+func (g *gate) mute() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, c := range g.conns {
+		c.isMuted.Store(true)
+	}
+}
+
+// Write sends p, unless the connection is muted.
+func (c *gatedConn) Write(p []byte) (int, error) {
+	if c.isMuted.Load() {
+		return len(p), nil
+	}
+	return c.Conn.Write(p)
 }
 
 // cut resets the connections from the given remote address. An empty address stands for all

@@ -158,6 +158,7 @@ func (s *Server) stopHTTP() {
 
 // cutAll resets all connections and removes their publications at once.
 func (s *Server) cutAll() {
+	s.grpcGate.mute() // the end of one connection must not be pushed to the others
 	for _, c := range s.connections() {
 		s.disconnect(c)
 	}
