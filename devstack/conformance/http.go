@@ -17,7 +17,7 @@ import (
 
 // changing lists the fields that have another value in each answer, such as times. The comparison
 // replaces these values by a placeholder.
-var changing = []string{"id", "timestamp", "createTime", "modifyTime", "lastRefTime", "createIp", "createUser"}
+var changing = []string{"id", "timestamp", "createTime", "modifyTime", "lastRefTime", "createIp"}
 
 const placeholder = "any"
 
@@ -80,7 +80,7 @@ func answers(id string, svc Service) []answer {
 		{"GET", "/v3/admin/cs/config/list", with(config, "search", "accurate", "pageNo", "1", "pageSize", "5"), "", 200,
 			`{"code":0,"message":"success","data":{"totalCount":1,"pageNumber":1,"pagesAvailable":1,"pageItems":[{` + item + `}]}}`},
 		{"GET", "/v3/admin/cs/config", config, "", 200, `{"code":0,"message":"success","data":{` + item + `,
-			"content":"a=b&c","desc":null,"encryptedDataKey":"","createUser":"any","createIp":"any","configTags":null}}`},
+			"content":"a=b&c","desc":null,"encryptedDataKey":"","createUser":null,"createIp":"any","configTags":null}}`},
 		{"POST", "/v3/admin/cs/config", with(config, "content", "x"), "wrong", 500,
 			`{"code":20005,"message":"resource conflict","data":"Cas publish fail, server md5 may have changed."}`},
 		{"GET", "/v1/cs/configs", old, "", 200, "a=b&c"},
@@ -165,7 +165,7 @@ func normalize(v any) any {
 	case map[string]any:
 		for k := range v {
 			v[k] = normalize(v[k])
-			if slices.Contains(changing, k) {
+			if slices.Contains(changing, k) || k == "createUser" && login.IsRequired {
 				v[k] = placeholder
 			}
 		}

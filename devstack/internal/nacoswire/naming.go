@@ -235,7 +235,8 @@ func (s *namingStore) names(namespace, group string) []string {
 	return names
 }
 
-// search returns the services with instances whose group and name contain the given texts, sorted.
+// search returns the matching services, sorted. group and name match as substrings. It omits
+// services without instances.
 func (s *namingStore) search(namespace, group, name string) (found []ServiceKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
