@@ -91,12 +91,12 @@ func TestServerAway(t *testing.T) {
 	srv := devstack.RunT(t)
 	srv.Refuse(true)
 	c := open(t, testConfig(t, srv))
+	if _, connected := c.names.Ready(); connected {
+		t.Error("there is a connection before anything was asked")
+	}
 	var reported atomic.Int32
 	if _, err := c.WatchMembers("settle", func() { reported.Add(1) }); err != nil {
 		t.Fatal(err)
-	}
-	if _, connected := c.names.Ready(); connected {
-		t.Error("there is a connection before anything was asked")
 	}
 	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
