@@ -305,7 +305,7 @@ func TestOutageIsFollowedByACheck(t *testing.T) {
 // Compared reports without delay whether the lists of the subscribers are complete.
 func TestComparedWithTheRegistry(t *testing.T) {
 	verified(t, func(f *forgetful, n *Naming, _, _ *receivedList) {
-		in(time.Hour)
+		in(2*visibleAfter + 2*verifyAgain) // two comparisons are over, and the third is minutes away
 		asked := time.Now()
 		check := func(what string, since time.Time, wantSame, wantOpen int) {
 			t.Helper()
@@ -317,7 +317,7 @@ func TestComparedWithTheRegistry(t *testing.T) {
 		check("an hour ago", asked.Add(-time.Hour), 2, 0)
 		f.change(false, 1, 2) // without a push
 		check("now", asked, 0, 2)
-		in(2*visibleAfter + time.Second)
+		in(2 * visibleAfter) // time for one comparison; a repair needs two
 		check("the registry has something else", asked, 0, 2)
 		in(6 * visibleAfter)
 		check("made up for", asked, 2, 0)
