@@ -15,6 +15,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/shell"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 // script writes a shell script and returns the command that runs it.
@@ -115,8 +116,8 @@ func TestShellIsBounded(t *testing.T) {
 	defer cancel()
 	var out bytes.Buffer
 	began := time.Now()
-	err := shell.Command{Line: "sleep 60", Out: &out, Diag: &out}.Run(ctx)
-	if !errors.Is(err, context.DeadlineExceeded) || time.Since(began) > 30*time.Second {
+	err := shell.Command{Line: "sleep 3600", Out: &out, Diag: &out}.Run(ctx)
+	if !errors.Is(err, context.DeadlineExceeded) || time.Since(began) > eventually.Limit {
 		t.Errorf("got %v after %v, want the deadline", err, time.Since(began))
 	}
 }

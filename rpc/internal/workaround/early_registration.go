@@ -35,6 +35,8 @@ const (
 type Listening struct {
 	Log   *slog.Logger
 	known sync.Map // addresses
+
+	connect func(ctx context.Context, address string) error // nil: connectTCP
 }
 
 // Await blocks until the addresses of a service accept connections, or until listenLimit. It waits
@@ -47,21 +49,25 @@ func (l *Listening) Await(service string, addresses ...string) {
 		if _, known := l.known.LoadOrStore(address, true); known {
 			continue
 		}
-		if err := refused(ctx, address); err != nil {
+		if err := l.awaitAddress(ctx, address); err != nil {
 			l.Log.Warn("bluegreen: registering an address on which nothing listens", "service", service, "address", address, "error", err)
 		}
 	}
 }
 
-// refused connects to the address until the connection is no longer refused. It returns the last
-// refusal if ctx ends first.
-func refused(ctx context.Context, address string) (refusal error) {
-	dialer := net.Dialer{Timeout: listenDial}
+// awaitAddress connects to the address until the connection is no longer refused. It returns the
+// last refusal if ctx ends first.
+func (l *Listening) awaitAddress(ctx context.Context, address string) (refusal error) {
+	connect := l.connect
+	if connect == nil {
+		connect = connectTCP
+	}
 	for {
-		c, err := dialer.DialContext(ctx, "tcp", address)
+		attempt, cancel := context.WithTimeout(ctx, listenDial)
+		err := connect(attempt, address)
+		cancel()
 		switch {
 		case err == nil:
-			_ = c.Close()
 			return nil
 		case ctx.Err() != nil, refusal != nil && os.IsTimeout(err): // no time left
 			return refusal
@@ -71,4 +77,13 @@ func refused(ctx context.Context, address string) (refusal error) {
 		refusal = err
 		pause.For(ctx, listenPause)
 	}
+}
+
+// connectTCP opens a connection and closes it again.
+func connectTCP(ctx context.Context, address string) error {
+	c, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err == nil {
+		_ = c.Close()
+	}
+	return err
 }

@@ -1,66 +1,65 @@
 package workaround
 
 import (
+	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"strings"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
 )
 
-// unheard returns a local address without a listener.
-func unheard(t *testing.T) *net.TCPAddr {
-	t.Helper()
-	return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: freeport.New(t)}
+// newListening returns a Listening whose addresses refuse connections for the given times.
+func newListening(log *strings.Builder, refuses map[string]time.Duration) *Listening {
+	began := time.Now()
+	return &Listening{Log: slog.New(slog.NewTextHandler(log, nil)), connect: func(ctx context.Context, address string) error {
+		if ctx.Err() == nil && time.Since(began) < refuses[address] {
+			return syscall.ECONNREFUSED
+		}
+		return ctx.Err()
+	}}
 }
 
-// listen starts to listen at the address.
-func listen(t *testing.T, addr *net.TCPAddr) {
-	t.Helper()
+func TestARegistrationWaitsForItsServers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		began := time.Now()
+		newListening(&log, map[string]time.Duration{"service": time.Second, "metadata": 2 * time.Second}).Await("stock", "service", "metadata")
+		if took := time.Since(began); took != 2*time.Second || log.Len() > 0 {
+			t.Errorf("got a wait of %v and the log %q, want 2s and no log", took, log.String())
+		}
+	})
+}
+
+func TestARegistrationDoesNotWaitForEver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		began := time.Now()
+		l := newListening(&log, map[string]time.Duration{"unused": time.Hour})
+		l.Await("stock", "unused")
+		l.Await("order", "unused") // a second service at the same address does not wait again
+		if took := time.Since(began); took != listenLimit || strings.Count(log.String(), "address=unused") != 1 {
+			t.Errorf("got a wait of %v and the log %q, want %v and one warning", took, log.String(), listenLimit)
+		}
+	})
+}
+
+func TestConnectTCP(t *testing.T) {
+	addr := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: freeport.New(t)}
+	if err := connectTCP(t.Context(), addr.String()); !errors.Is(err, syscall.ECONNREFUSED) {
+		t.Errorf("without a listener: got %v, want %v", err, syscall.ECONNREFUSED)
+	}
 	l, err := net.ListenTCP("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = l.Close() })
-}
-
-func TestARegistrationWaitsForItsServers(t *testing.T) {
-	service, metadata := unheard(t), unheard(t)
-	var log strings.Builder
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		l := &Listening{Log: slog.New(slog.NewTextHandler(&log, nil))}
-		l.Await("stock", service.String(), metadata.String())
-	}()
-	for _, addr := range []*net.TCPAddr{service, metadata} {
-		select {
-		case <-done:
-			t.Fatalf("registered before anybody listens on %v", addr)
-		case <-time.After(50 * time.Millisecond):
-		}
-		listen(t, addr)
-	}
-	<-done
-	if log.Len() > 0 {
-		t.Errorf("said %s", log.String())
-	}
-}
-
-func TestARegistrationDoesNotWaitForEver(t *testing.T) {
-	addr := unheard(t)
-	var log strings.Builder
-	start := time.Now()
-	l := &Listening{Log: slog.New(slog.NewTextHandler(&log, nil))}
-	l.Await("stock", addr.String())
-	if took := time.Since(start); took < listenLimit || !strings.Contains(log.String(), addr.String()) {
-		t.Errorf("after %v, said %q", took, log.String())
-	}
-	start = time.Now()
-	l.Await("stock", addr.String()) // for the next service at the same address
-	if took := time.Since(start); took >= listenLimit {
-		t.Errorf("waited %v again", took)
+	defer l.Close()
+	if err := connectTCP(t.Context(), addr.String()); err != nil {
+		t.Errorf("with a listener: got %v, want no error", err)
 	}
 }
