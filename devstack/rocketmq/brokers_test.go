@@ -121,10 +121,7 @@ func TestStateOutlivesTheServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually.True(t, "handled", func() bool { return h.of("handled") == 1 })
-	if err := c.Shutdown(); err != nil {
-		t.Fatal(err)
-	}
-	eventually.True(t, "committed", func() bool { return srv.Offsets("g")[devstack.Queue{Topic: "orders"}] == 1 })
+	shutDownAfterCommit(t, srv, c, devstack.Queue{Topic: "orders"})
 	if err := send(t.Context(), p, "left"); err != nil {
 		t.Fatal(err)
 	}

@@ -84,6 +84,19 @@ func consume(t *testing.T, srv *devstack.Server, group string) (*handled, rocket
 	return h, c
 }
 
+// shutDownAfterCommit shuts a consumer of group g down when it has committed the whole queue. The
+// client notes an offset only after its handler has returned, and Shutdown does not wait for that.
+func shutDownAfterCommit(t *testing.T, srv *devstack.Server, c rocketmq.PushConsumer, q devstack.Queue) {
+	t.Helper()
+	eventually.True(t, "the offset is committed", func() bool {
+		_ = c.(interface{ PersistConsumerOffset() error }).PersistConsumerOffset() // otherwise the first commit is after 10 s
+		return srv.Offsets("g")[q] == srv.MaxOffsets("orders")[q]
+	})
+	if err := c.Shutdown(); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func send(ctx context.Context, p rocketmq.Producer, body string) error {
 	r, err := p.SendSync(ctx, primitive.NewMessage("orders", []byte(body)))
 	if err == nil && r.Status != primitive.SendOK {
@@ -110,9 +123,7 @@ func TestLedger(t *testing.T) {
 	if got := srv.Groups(); len(got) != 2 || got[0] != "g" || got[1] != "idle" {
 		t.Errorf("groups: %q", got)
 	}
-	if err := c.Shutdown(); err != nil {
-		t.Fatal(err)
-	}
+	shutDownAfterCommit(t, srv, c, all[0].Queue)
 	eventually.True(t, "the closed member has left, and its offsets are there", func() bool {
 		return len(srv.Members("g")) == 0 && srv.Offsets("g")[all[0].Queue] == srv.MaxOffsets("orders")[all[0].Queue]
 	})
