@@ -1,6 +1,7 @@
 package rpc_test
 
 import (
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -29,6 +30,7 @@ func TestAdoptionProcessByProcess(t *testing.T) {
 			for i := range seats {
 				seats[i] = w.launch(plain(w.config("seat", "")))
 			}
+			dubbotest.AwaitListed(t, seats...)
 			var callers []*dubbotest.Node
 			for _, by := range discovery {
 				cfg := w.config("gateway", "", "x.seat")
@@ -56,9 +58,12 @@ func plain(cfg dubbotest.Config) dubbotest.Config {
 // awaitProviders waits until the caller reaches all providers, and no stopped one.
 func awaitProviders(t *testing.T, caller *dubbotest.Node, providers []*dubbotest.Node) {
 	t.Helper()
-	eventually.True(t, "each provider gets calls, and none fails", func() bool {
+	eventually.NoError(t, "each provider gets calls, and none fails", func() error {
 		r := caller.Call("x.seat", "", 10*len(providers), 1)
-		return len(r.Errors) == 0 && len(portsOf(r)) == len(providers)
+		if len(r.Errors) > 0 || len(portsOf(r)) != len(providers) {
+			return fmt.Errorf("caller by %s, plain=%t: got %+v", caller.Cfg.Mode, caller.Cfg.Plain, r)
+		}
+		return nil
 	})
 }
 

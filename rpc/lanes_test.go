@@ -26,7 +26,7 @@ func TestLanes(t *testing.T) {
 			put(t, w.dev, sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 9, channels: {checkout: 1}, settings: {jitterMax: 0s},
 				lanes: {f-1: {services: [order]}}}`)
 			w.pair("payment", "x.order")
-			w.pair("order", "x.payment")
+			blueOrder, greenOrder := w.pair("order", "x.payment")
 			in := func(app string, consume ...string) *dubbotest.Node {
 				cfg := w.config(app, "", consume...)
 				cfg.Lane = "f-1"
@@ -36,6 +36,7 @@ func TestLanes(t *testing.T) {
 			tester, gateway := in("gateway", "x.payment"), w.start("gateway", "", "x.payment", "x.order")
 			plain := w.config("gateway", "", "x.order")
 			plain.Plain = true
+			dubbotest.AwaitListed(t, blueOrder, greenOrder)
 			outsider := w.launch(plain)
 			w.converged(1, tester, gateway)
 

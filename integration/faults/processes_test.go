@@ -71,8 +71,9 @@ func newTestCluster(t *testing.T, n network) *testCluster {
 		w.payment = w.payment.With(c, w.spawn("payment", c))
 		w.order = w.order.With(c, []*dubbotest.Node{w.spawn("order", c), w.spawn("order", c)})
 	}
-	w.spawnPlain()
 	w.gateway = w.caller("gateway")
+	dubbotest.AwaitListed(t, slices.Concat(w.order.Blue, w.order.Green)...)
+	w.spawnPlain()
 	for _, n := range append(w.nodes(), w.plain) {
 		n.Ready()
 	}

@@ -73,6 +73,7 @@ func newTestCluster(t *testing.T) *testCluster {
 			Provide: []string{orderIface}, Consume: []string{stockIface}, Quick: true,
 		}))
 	}
+	dubbotest.AwaitListed(t, nodes...)
 	for _, mode := range modes {
 		nodes = append(nodes, s.goCaller(t, mode, false), s.goCaller(t, mode, true))
 	}

@@ -82,6 +82,7 @@ func Run(t testing.TB, target Target) (flips, aborts Result) {
 		n.Ready()
 	}
 	callers := nodes[len(colors):]
+	dubbotest.AwaitListed(t, nodes[:len(colors)]...)
 	var plain []*dubbotest.Node
 	for range target.Plain {
 		n := node(dubbotest.Config{App: "converge-plain", Consume: []string{iface}, Plain: true})

@@ -114,6 +114,7 @@ func (e *testCluster) start() {
 		n.Ready()
 	}
 	e.known("x.order")
+	dubbotest.AwaitListed(e.t, e.greens...)
 	e.callers = []*caller{
 		{name: "sdk, 0 to 300 ms", iface: "x.order", arg: "@upto(300)", parallel: 16},
 		{name: "sdk, at once", iface: "x.order", parallel: 2},

@@ -160,6 +160,7 @@ func (w *testCluster) fleet() *processGroup {
 		half["a"] = spawn("a", color, "b", "c", "x")
 	}
 	f.x = spawn("x", "", "b")
+	dubbotest.AwaitListed(w.t, f.blue["b"], f.green["b"])
 	spawn("z", "", "b")
 	f.gateway = spawn("gateway", "", "a", "x", "b", "z")
 	for _, n := range all {
