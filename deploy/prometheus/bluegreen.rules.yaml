@@ -110,6 +110,14 @@ groups:
           summary: 'The broker does not say what waits in consumer group {{ $labels.bluegreen_mq_group }}'
           description: Until it does, BluegreenGroupUnattended cannot fire for this group.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreengroupunreadable
+      - alert: BluegreenMetricsWithDots
+        expr: count by (job) ({__name__=~"bluegreen[.].+"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Metrics of {{ $labels.job }} have dots in their names'
+          description: The other alerts of this group cannot fire for these processes.
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenmetricswithdots
       - alert: BluegreenJobStuck
         expr: max by (bluegreen_job_name, bluegreen_job_state) (bluegreen_job_status{bluegreen_job_state=~"overdue|fenced"}) > 0
         for: 5m

@@ -110,3 +110,12 @@ tests:
           - {labels: '{alertname="BluegreenGroupUnattended",bluegreen_mq_group="stock__blue"}', value: 1}
           - {labels: '{alertname="BluegreenGroupUnreadable",bluegreen_mq_group="bills"}', value: 1}
           - {labels: '{alertname="BluegreenJobStuck",bluegreen_job_name="settle",bluegreen_job_state="fenced"}', value: 1}
+
+  - name: an exporter that keeps the dots in names
+    interval: 1m
+    input_series:
+      - {series: 'bluegreen_nacos_up', values: '1x10'}
+      - {series: '{__name__="bluegreen.mq.unattended",job="order"}', values: '1x10'}
+      - {series: 'bluegreen_mq_unattended{job="stock",bluegreen_mq_group="stock"}', values: '0x10'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 7m, exp_samples: [{labels: '{alertname="BluegreenMetricsWithDots",job="order"}', value: 1}]}
