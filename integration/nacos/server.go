@@ -189,6 +189,13 @@ func (s *Server) Kill() {
 	}
 }
 
+// Signal sends a signal to the server's process. SIGSTOP and SIGCONT simulate a server that hangs.
+func (s *Server) Signal(sig os.Signal) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.process.Signal(sig)
+}
+
 // Restart stops the server if it is running, and starts it again with the same ports and data. It
 // returns when the server serves, as described for Start.
 func (s *Server) Restart(ctx context.Context) error {
