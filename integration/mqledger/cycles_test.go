@@ -131,7 +131,7 @@ func cycleMembers(t *testing.T, names []string, name string, queueLock bool) {
 	}
 	stays, err := driver(func() int { return 0 }).Join(t.Context(), name, ownAll)
 	do(t, err)
-	defer func() { _ = stays.Leave(context.Background()) }()
+	defer leaveAtEnd(stays)
 	var number atomic.Int64
 	d := driver(func() int { return int(number.Load()) })
 	sent, stop := offer(t, names, name)

@@ -2,6 +2,7 @@ package mqledger_test
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"strconv"
 	"strings"
@@ -101,6 +102,14 @@ func groupsOf(sub mq.Subscription) (all []string) {
 		all = append(all, mq.GroupOf(sub.Group, c))
 	}
 	return all
+}
+
+// leaveAtEnd ends a membership at the end of a test. After a failure, the member may have messages
+// that it never completes.
+func leaveAtEnd(m mq.Member) {
+	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
+	defer cancel()
+	_ = m.Leave(ctx)
 }
 
 func newAdmin(t *testing.T, names []string) *rmq.Admin {

@@ -132,7 +132,7 @@ func failOnce(t *testing.T, names []string, sub mq.Subscription, queueLock bool,
 	}))
 	m, err := d.Join(t.Context(), mq.GroupOf(sub.Group, sdk.Blue), func(context.Context, string, mq.Stamp) (bool, error) { return true, nil })
 	do(t, err)
-	defer func() { _ = m.Leave(context.Background()) }()
+	defer leaveAtEnd(m)
 	eventually.True(t, "all messages come again", func() bool {
 		mu.Lock()
 		defer mu.Unlock()
