@@ -20,7 +20,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 
-var arms = []string{plain, locked, filtered, lockedOnly, neither}
+// The kinds of subscribers that are compared. The first of each list is the reference.
+var (
+	remotingArms = []string{plain, locked, filtered, lockedOnly, neither}
+	proxyArms    = []string{plainByProxy, byProxy}
+)
 
 // scenario is a way in which messages arrive.
 type scenario struct {
@@ -36,15 +40,19 @@ type scenario struct {
 func testCost(t *testing.T, s *rocketmq.Server) {
 	all := []scenario{{"idle-singly", true, false}, {"release-singly", false, false}, {"idle-backlog", true, true}, {"release-backlog", false, true}}
 	for _, sc := range all[:soak.Pick(2, 4)] {
-		t.Run(sc.name, func(t *testing.T) { compare(t, s, sc) })
+		t.Run(sc.name, func(t *testing.T) { compare(t, s, sc, remotingArms) })
+		if soak.On() {
+			sc.name = "proxy-" + sc.name
+			t.Run(sc.name, func(t *testing.T) { compare(t, s, sc, proxyArms) })
+		}
 	}
 }
 
 // compare measures each kind in each round, in a different order each time.
-func compare(t *testing.T, s *rocketmq.Server, sc scenario) {
+func compare(t *testing.T, s *rocketmq.Server, sc scenario, arms []string) {
 	t.Helper()
 	own, broker, fetched := map[string][]float64{}, map[string][]float64{}, map[string][]float64{}
-	for round := range soak.Pick(1, len(arms)) {
+	for round := range soak.Pick(1, 5) {
 		for i := range arms {
 			kind, before := arms[(i+round)%len(arms)], ticksOf(s.Broker().PID())
 			got := measure(t, s, fmt.Sprintf("%s-%d-%d", sc.name, round, i), kind, sc)
@@ -55,7 +63,7 @@ func compare(t *testing.T, s *rocketmq.Server, sc scenario) {
 	}
 	for _, kind := range arms {
 		t.Logf("%-20s %s µs of CPU a message, %s times plain; the broker, with the sends, %s times; fetched %.2f for each handled", kind,
-			spread(own[kind]), spread(ratios(own[kind], own[plain])), spread(ratios(broker[kind], broker[plain])), median(fetched[kind]))
+			spread(own[kind]), spread(ratios(own[kind], own[arms[0]])), spread(ratios(broker[kind], broker[arms[0]])), median(fetched[kind]))
 		if got, want := median(fetched[kind]), (spec{Kind: kind, Idle: sc.idle}).fetches(); math.Abs(got-float64(want)) > 0.05 {
 			t.Errorf("%s: %.3f messages are fetched for each that is handled, want %v", kind, got, want)
 		}
@@ -94,7 +102,11 @@ func profileOf(name, kind string) string {
 // measure sends messages to one subscriber.
 func measure(t *testing.T, s *rocketmq.Server, name, kind string, sc scenario) taken {
 	t.Helper()
-	const backlog, rate = 60_000, 2000
+	backlog, single, rate := 60_000, 6000, 2000
+	if slices.Contains(proxyArms, kind) { // the plain consumer needs a request for each confirmation
+		backlog, single, rate = 6000, 1500, 500
+	}
+	_, proxy := s.Proxy()
 	w := newTestSubscription(t, s, name)
 	h := w.history(3)
 	doc, err := h.Document()
@@ -102,12 +114,12 @@ func measure(t *testing.T, s *rocketmq.Server, name, kind string, sc scenario) t
 	if w.idle = sc.idle; sc.backlog {
 		w.offer(h, backlog, backlog, inRequest)
 	}
-	c := startSubscriber(t, spec{Kind: kind, Idle: sc.idle, NameServer: w.names[0], Sub: w.sub, History: doc, Profile: profileOf(name, kind)})
+	c := startSubscriber(t, spec{Kind: kind, Idle: sc.idle, NameServer: w.names[0], Proxy: proxy, Sub: w.sub, History: doc, Profile: profileOf(name, kind)})
 	defer c.stop()
 	if sc.backlog {
-		return c.await(backlog)
+		return c.await(int64(backlog))
 	}
-	warm, n := soak.Pick(0, 300), soak.Pick(120, 6000)
+	warm, n := soak.Pick(0, 300), soak.Pick(120, single)
 	w.offer(h, warm, rate, 1)
 	before := c.await(int64(warm))
 	w.offer(h, n, rate, 1)

@@ -39,8 +39,8 @@ func TestLag(t *testing.T) {
 		rate = int(float64(rate) * min(2, max(0.5, goal/l.share)))
 	}
 	for round := range 2 {
-		for i := range arms {
-			kind := arms[(i+round)%len(arms)]
+		for i := range remotingArms {
+			kind := remotingArms[(i+round)%len(remotingArms)]
 			t.Logf("%v", measureLag(t, s, fmt.Sprintf("lag-%d-%d", round, i), kind, rate, 30*time.Second))
 		}
 	}

@@ -35,6 +35,9 @@ const (
 	filtered   = "no locks, filter"
 	lockedOnly = "locks, no filter"
 	neither    = "no locks, no filter"
+
+	plainByProxy = "plain, gRPC"
+	byProxy      = "gRPC" // the default of package rmq5
 )
 
 // plainSuffix follows the name of the subscription in the group of a plain consumer.
@@ -47,6 +50,7 @@ type spec struct {
 	Kind       string
 	Idle       bool // no release is running
 	NameServer string
+	Proxy      string
 	Sub        mq.Subscription
 	History    string // the document
 	Profile    string // file for a CPU profile, or "" for none
@@ -93,14 +97,16 @@ func subscriberMain() {
 // counters.
 func subscribe(s spec) error {
 	var handled atomic.Int64
-	handle := func(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
-		work(s.Work, msgs[0].Body)
-		handled.Add(int64(len(msgs)))
-		return consumer.ConsumeSuccess, nil
+	handle := func(body []byte) {
+		work(s.Work, body)
+		handled.Add(1)
 	}
 	run := subscribeByColor
-	if s.Kind == plain {
+	switch s.Kind {
+	case plain:
 		run = subscribePlainly
+	case plainByProxy:
+		run = subscribePlainlyByProxy
 	}
 	fetched, err := run(s, handle)
 	if err != nil {
@@ -131,6 +137,17 @@ func subscribe(s spec) error {
 	}
 }
 
+// handler handles the body of a message.
+type handler func(body []byte)
+
+// consume is the handler in the form of rocketmq-client-go.
+func (h handler) consume(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	for _, m := range msgs {
+		h(m.Body)
+	}
+	return consumer.ConsumeSuccess, nil
+}
+
 // work needs about 0.1 µs of CPU time for each of times, with a body of 100 bytes.
 func work(times int, body []byte) {
 	h := fnv.New32a()
@@ -139,12 +156,12 @@ func work(times int, body []byte) {
 	}
 }
 
-func subscribePlainly(s spec, handle rmq.Handler) (fetched func() int64, err error) {
+func subscribePlainly(s spec, handle handler) (fetched func() int64, err error) {
 	c, err := client.NewPushConsumer(consumer.WithNsResolver(primitive.NewPassthroughResolver([]string{s.NameServer})),
 		consumer.WithGroupName(s.Sub.Group+plainSuffix), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset),
 		consumer.WithPullThresholdForQueue(rmq.DefaultPullThreshold))
 	if err == nil {
-		err = c.Subscribe(s.Sub.Topic, consumer.MessageSelector{}, handle)
+		err = c.Subscribe(s.Sub.Topic, consumer.MessageSelector{}, handle.consume)
 	}
 	if err != nil {
 		return nil, err
@@ -154,7 +171,7 @@ func subscribePlainly(s spec, handle rmq.Handler) (fetched func() int64, err err
 
 // subscribeByColor runs the groups of a green process: two without a release, and all three during
 // a release in which blue is drained.
-func subscribeByColor(s spec, handle rmq.Handler) (fetched func() int64, err error) {
+func subscribeByColor(s spec, handle handler) (fetched func() int64, err error) {
 	ch := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: channel, Revision: 1, State: sdk.Active, Services: []string{"shop"},
 		Share: sdk.PerColor[int]{Green: 1}, Stage: sdk.PerColor[sdk.Stage]{Blue: sdk.Out, Green: sdk.Full}, WhenEmpty: sdk.UseOther,
@@ -172,19 +189,11 @@ func subscribeByColor(s spec, handle rmq.Handler) (fetched func() int64, err err
 		return nil, err
 	}
 	history := mq.Follow(of)
-	d, err := rmq.New(tracing.New(of), rmq.WithHistory(history.History)).Driver(rmq.Config{
-		Group: s.Sub.Group, NameServers: []string{s.NameServer}, NoBrokerFilter: s.fetches() > 1,
-		BrokerFilter: s.Kind == filtered, // so that its join waits for the history
-		QueueLock:    s.Kind == locked || s.Kind == lockedOnly,
-		Options:      []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
-	})
-	if err == nil {
-		err = d.Subscribe(s.Sub.Topic, consumer.MessageSelector{}, handle)
+	run := runByRemoting
+	if s.Kind == byProxy {
+		run = runByProxy
 	}
-	if err != nil {
-		return nil, err
-	}
-	runner, err := d.Run(history)
+	runner, err := run(s, tracing.New(of), history, handle)
 	if err != nil {
 		return nil, err
 	}
@@ -196,6 +205,22 @@ func subscribeByColor(s spec, handle rmq.Handler) (fetched func() int64, err err
 		}
 		return n
 	}, runner.Ready(ctx)
+}
+
+func runByRemoting(s spec, tracer *tracing.Tracer, history *mq.Follower, handle handler) (*mq.Runner, error) {
+	d, err := rmq.New(tracer, rmq.WithHistory(history.History)).Driver(rmq.Config{
+		Group: s.Sub.Group, NameServers: []string{s.NameServer}, NoBrokerFilter: s.fetches() > 1,
+		BrokerFilter: s.Kind == filtered, // so that its join waits for the history
+		QueueLock:    s.Kind == locked || s.Kind == lockedOnly,
+		Options:      []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
+	})
+	if err == nil {
+		err = d.Subscribe(s.Sub.Topic, consumer.MessageSelector{}, handle.consume)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return d.Run(history)
 }
 
 func processCPU() time.Duration {
