@@ -16,6 +16,8 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/mq"
 )
@@ -165,13 +167,16 @@ func (w *testSubscription) offerCounting(h *mq.History, n, rate, batch int, done
 	do(w.t, <-errs)
 }
 
-func sendBatch(ctx context.Context, p client.Producer, msgs []*primitive.Message) (err error) {
-	for range 3 {
-		if _, err = p.SendSync(ctx, msgs...); err == nil {
-			return nil
+// sendBatch sends messages in one request. It retries with pauses: while one sender stores the
+// first route of a topic, the client tells concurrent senders that there is none.
+func sendBatch(ctx context.Context, p client.Producer, msgs []*primitive.Message) error {
+	ctx, cancel := context.WithTimeout(ctx, eventually.Limit)
+	defer cancel()
+	for {
+		if _, err := p.SendSync(ctx, msgs...); err == nil || !pause.For(ctx, 50*time.Millisecond) {
+			return err
 		}
 	}
-	return err
 }
 
 var body = string(make([]byte, 100))
