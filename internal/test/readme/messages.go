@@ -23,7 +23,7 @@ func Messages(client *sdk.Client, producer rocketmq.Producer, handle rmq.Handler
 
 	orders := messages.Producer(producer) // send with it in the producer's place
 
-	driver, err := messages.Driver(rmq.Config{Group: "stock", NameServers: []string{"127.0.0.1:9876"}})
+	driver, err := messages.Driver(rmq.Config{Group: "stock", NameServers: []string{"127.0.0.1:9876"}, QueueLock: true})
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func HandOver(ctx context.Context, operator *store.Store) error {
 func FilteredMessages(messages *rmq.Messages, use func(*rmq.Driver)) error {
 	// snippet: messages filter
 	driver, err := messages.Driver(rmq.Config{
-		Group: "stock", NameServers: []string{"127.0.0.1:9876"},
+		Group: "stock", NameServers: []string{"127.0.0.1:9876"}, QueueLock: true,
 		BrokerFilter: true, // needs enablePropertyFilter=true in the broker's configuration
 	})
 	if err != nil {
