@@ -56,7 +56,8 @@ func roles(t *testing.T, w *securedServer) {
 	if err := client.Shutdown(ctx); err != nil {
 		t.Errorf("a process stops: %v", err)
 	}
-	for _, id := range []string{"bluegreen.goodbye.3", "bluegreen.units.risk.0"} {
+	// The shutdown has written one of the numbered goodbye documents, chosen at random.
+	for _, id := range []string{"bluegreen.goodbye.test", "bluegreen.units.risk.0"} {
 		if err := process.Publish(ctx, id, "a note", ""); err != nil {
 			t.Errorf("a process writes %s: %v", id, err)
 		}
