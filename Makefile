@@ -22,7 +22,7 @@ test: ## All tests of the module; needs Go alone, like go test ./...
 	$(GO) test -vet=off -p 4 -timeout 40m ./...
 
 race: ## The same with the race detector, for the packages that it can judge; needs gcc or clang
-	$(GO) test -race -vet=off -timeout 40m $$($(GO) list -test -f '{{.ImportPath}} {{join .Deps " "}}' ./... | grep -vE ' ($(RACY))' | sed -nE 's/\.test .*//p')
+	$(GO) test -race -vet=off -p 4 -timeout 40m $$($(GO) list -test -f '{{.ImportPath}} {{join .Deps " "}}' ./... | grep -vE ' ($(RACY))' | sed -nE 's/\.test .*//p')
 
 # go test does not notice changed files outside of a module, hence -count=1.
 lint: bin/golangci-lint ## gofmt, golangci-lint (pinned), package arrows, documents, manifests, alert rules
