@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
 )
 
-// newListening returns a Listening whose addresses refuse connections for the given times.
+// newListening returns a Listening. Each address refuses connections for the given time.
 func newListening(log *strings.Builder, refuses map[string]time.Duration) *Listening {
 	began := time.Now()
 	return &Listening{Log: slog.New(slog.NewTextHandler(log, nil)), connect: func(ctx context.Context, address string) error {
