@@ -4,14 +4,14 @@ GO ?= go
 FUZZTIME ?= 10s
 
 # Folders with a go.mod of their own, next to the module itself.
-MODULES := tools integration benchmarks benchmarks/lanes deploy/kubernetes deploy/prometheus
+MODULES := tools integration benchmarks benchmarks/parts benchmarks/lanes deploy/kubernetes deploy/prometheus
 
 # These libraries race with themselves while they connect. Tests that link one of them run
 # without the race detector: its reports would be about code that is not ours.
 RACY := github.com/nacos-group/nacos-sdk-go|dubbo.apache.org/dubbo-go|github.com/dubbogo|github.com/apache/dubbo-getty|github.com/apache/rocketmq-client-go/v2/internal/remote
 
 .DEFAULT_GOAL := help
-.PHONY: help test race lint integration other-servers soak shop fuzz bench clean
+.PHONY: help test race lint integration other-servers soak shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -64,6 +64,10 @@ fuzz: ## Each fuzz target for FUZZTIME (10s)
 bench: ## Benchmarks with allocations, and those against other libraries
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 	$(GO) test -C benchmarks -run '^$$' -bench . -benchmem ./...
+
+figures: ## Measure the tables of docs/performance.md and the READMEs again; needs a quiet machine
+	BLUEGREEN_BENCH=update $(GO) test -C benchmarks -count=1 -p 1 -timeout 30m ./...
+	BLUEGREEN_BENCH=update $(GO) test -C benchmarks/parts -count=1 -timeout 30m -tags rivals ./...
 
 clean: ## Remove bin/
 	rm -rf bin
