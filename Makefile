@@ -6,6 +6,10 @@ FUZZTIME ?= 10s
 # Folders with a go.mod of their own, next to the module itself.
 MODULES := tools integration benchmarks benchmarks/parts benchmarks/lanes deploy/kubernetes deploy/prometheus
 
+# The modules of tools/lint.work, next to the module itself.
+WORKSPACE := benchmarks integration
+GOLANGCI := $(CURDIR)/bin/golangci-lint run --config $(CURDIR)/.golangci.yml
+
 # These libraries race with themselves while they connect. Tests that link one of them run
 # without the race detector: its reports would be about code that is not ours.
 RACY := github.com/nacos-group/nacos-sdk-go|dubbo.apache.org/dubbo-go|github.com/dubbogo|github.com/apache/dubbo-getty|github.com/apache/rocketmq-client-go/v2/internal/remote
@@ -30,9 +34,11 @@ lint: bin/golangci-lint ## gofmt, golangci-lint (pinned), package arrows, docume
 	$(GO) test -C tools -count=1 ./...
 	$(GO) test -C deploy/kubernetes -count=1 ./...
 	$(GO) test -C deploy/prometheus -count=1 ./...
-	@for module in . $(filter-out tools,$(MODULES)); do \
+	@echo "golangci-lint in . $(WORKSPACE)"; \
+	GOWORK=$(CURDIR)/tools/lint.work $(GOLANGCI) ./... $(WORKSPACE:%=./%/...) || failed=1; \
+	for module in $(filter-out $(WORKSPACE),$(MODULES)); do \
 		echo "golangci-lint in $$module"; \
-		(cd $$module && $(CURDIR)/bin/golangci-lint run --config $(CURDIR)/.golangci.yml ./...) || failed=1; \
+		(cd $$module && $(GOLANGCI) ./...) || failed=1; \
 	done; test -z "$$failed"
 
 bin/golangci-lint: tools/go.mod

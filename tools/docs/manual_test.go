@@ -50,7 +50,7 @@ var measured = regexp.MustCompile(`(?s)<!-- [^>]*-->.*?<!-- end -->`)
 
 // words counts the words with at least one letter, without measured tables.
 func words(text string) (n int) {
-	for _, w := range strings.Fields(measured.ReplaceAllString(text, "")) {
+	for w := range strings.FieldsSeq(measured.ReplaceAllString(text, "")) {
 		if strings.IndexFunc(w, unicode.IsLetter) >= 0 {
 			n++
 		}
