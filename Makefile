@@ -14,6 +14,9 @@ GOLANGCI := $(CURDIR)/bin/golangci-lint run --config $(CURDIR)/.golangci.yml
 # without the race detector: its reports would be about code that is not ours.
 RACY := github.com/nacos-group/nacos-sdk-go|dubbo.apache.org/dubbo-go|github.com/dubbogo|github.com/apache/dubbo-getty|github.com/apache/rocketmq-client-go/v2/internal/remote
 
+# These packages and their tests start no goroutine, so the race detector would only slow them down.
+SEQUENTIAL := sdk/condition|internal/input/[a-z]+
+
 .DEFAULT_GOAL := help
 .PHONY: help test race lint integration other-servers soak shop fuzz bench figures clean
 
@@ -26,7 +29,8 @@ test: ## All tests of the module; needs Go alone, like go test ./...
 	$(GO) test -vet=off -p 4 -timeout 40m ./...
 
 race: ## The same with the race detector, for the packages that it can judge; needs gcc or clang
-	$(GO) test -race -vet=off -p 4 -timeout 40m $$($(GO) list -test -f '{{.ImportPath}} {{join .Deps " "}}' ./... | grep -vE ' ($(RACY))' | sed -nE 's/\.test .*//p')
+	imports=$$($(GO) list -test -f '{{.ImportPath}} {{join .Deps " "}}' ./...) && \
+	$(GO) test -race -vet=off -p 4 -timeout 40m $$(echo "$$imports" | grep -vE ' ($(RACY))|/($(SEQUENTIAL))\.test ' | sed -nE 's/\.test .*//p')
 
 # go test does not notice changed files outside of a module, hence -count=1.
 lint: bin/golangci-lint ## gofmt, golangci-lint (pinned), package arrows, documents, manifests, alert rules
