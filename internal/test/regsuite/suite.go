@@ -176,17 +176,18 @@ func restart(t *testing.T, target Target, mode, group, app, iface string, names 
 			Mode: mode, Port: port, Provide: []string{iface}, Quick: true,
 		})
 		for _, name := range names {
-			eventually.True(t, fmt.Sprintf("restart %d: %s has a disabled record", i, name), func() bool {
-				for _, x := range target.Listed(t, name) {
+			eventually.NoError(t, fmt.Sprintf("restart %d: %s has a disabled record", i, name), func() error {
+				list := target.Listed(t, name)
+				for _, x := range list {
 					if x.Port == uint64(port) && x.Enable {
 						t.Fatalf("restart %d: %s: registered enabled", i, name)
 					}
 					// Ignore the record of the previous process, which was killed.
 					if x.Port == uint64(port) && x.Metadata[registry.KeyVersion] == fmt.Sprint(i) {
-						return true
+						return nil
 					}
 				}
-				return false
+				return fmt.Errorf("port %d: the registry has %+v; the process has %+v", port, list, blue.Naming())
 			})
 		}
 		if i%2 == 0 {
