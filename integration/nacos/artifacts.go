@@ -20,12 +20,18 @@ var sums []byte
 //go:embed java/NacosMain.java
 var launcher []byte
 
+//go:embed java/LostRegistration.java
+var lostRegistration []byte
+
 func bundle() javabundle.Bundle {
 	return javabundle.Bundle{
-		Name:    "nacos-" + Version,
-		POM:     pom,
-		Sums:    sums,
-		Sources: map[string][]byte{"bluegreen/integration/NacosMain.java": launcher},
+		Name: "nacos-" + Version,
+		POM:  pom,
+		Sums: sums,
+		Sources: map[string][]byte{
+			"bluegreen/integration/NacosMain.java":        launcher,
+			"bluegreen/integration/LostRegistration.java": lostRegistration,
+		},
 	}
 }
 

@@ -4,6 +4,7 @@ import com.alibaba.nacos.NacosServerBasicApplication;
 import com.alibaba.nacos.NacosServerWebApplication;
 import com.alibaba.nacos.core.listener.startup.NacosStartUp;
 import com.alibaba.nacos.core.listener.startup.NacosStartUpManager;
+import com.alibaba.nacos.naming.core.v2.index.ClientServiceIndexesManager;
 import com.alibaba.nacos.sys.env.DeploymentType;
 import com.alibaba.nacos.sys.env.EnvUtil;
 import org.springframework.boot.WebApplicationType;
@@ -19,6 +20,7 @@ public final class NacosMain {
         var core = new SpringApplicationBuilder(NacosServerBasicApplication.class)
                 .web(WebApplicationType.NONE)
                 .run(args);
+        LostRegistration.prevent(core.getBean(ClientServiceIndexesManager.class));
         NacosStartUpManager.start(NacosStartUp.WEB_START_UP_PHASE);
         new SpringApplicationBuilder(NacosServerWebApplication.class).parent(core).run(args);
         System.out.println("BLUEGREEN_NACOS_UP");
