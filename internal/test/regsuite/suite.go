@@ -176,19 +176,7 @@ func restart(t *testing.T, target Target, mode, group, app, iface string, names 
 			Mode: mode, Port: port, Provide: []string{iface}, Quick: true,
 		})
 		for _, name := range names {
-			eventually.NoError(t, fmt.Sprintf("restart %d: %s has a disabled record", i, name), func() error {
-				list := target.Listed(t, name)
-				for _, x := range list {
-					if x.Port == uint64(port) && x.Enable {
-						t.Fatalf("restart %d: %s: registered enabled", i, name)
-					}
-					// Ignore the record of the previous process, which was killed.
-					if x.Port == uint64(port) && x.Metadata[registry.KeyVersion] == fmt.Sprint(i) {
-						return nil
-					}
-				}
-				return fmt.Errorf("port %d: the registry has %+v; the process has %+v", port, list, blue.Naming())
-			})
+			awaitDisabled(t, target, blue, name)
 		}
 		if i%2 == 0 {
 			blue.Kill()
@@ -196,6 +184,30 @@ func restart(t *testing.T, target Target, mode, group, app, iface string, names 
 			blue.Stop()
 		}
 	}
+}
+
+// awaitDisabled waits until the registry has a disabled record of the restarted process. The
+// version of the process is the number of the restart.
+func awaitDisabled(t *testing.T, target Target, n *dubbotest.Node, name string) {
+	t.Helper()
+	port, version := uint64(n.Cfg.Port), n.Cfg.Version
+	defer func() {
+		if t.Failed() {
+			t.Logf("port %d: the registry has %+v; the process has %+v", port, target.Listed(t, name), n.Naming())
+		}
+	}()
+	eventually.True(t, fmt.Sprintf("restart %s: %s has a disabled record", version, name), func() bool {
+		for _, x := range target.Listed(t, name) {
+			if x.Port == port && x.Enable {
+				t.Fatalf("restart %s: %s: registered enabled", version, name)
+			}
+			// Ignore the record of the previous process, which was killed.
+			if x.Port == port && x.Metadata[registry.KeyVersion] == version {
+				return true
+			}
+		}
+		return false
+	})
 }
 
 // follows moves a colour through its stages and checks the lists that subscribers receive.
