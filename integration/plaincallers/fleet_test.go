@@ -2,6 +2,7 @@ package plaincallers_test
 
 import (
 	"crypto/rand"
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -53,9 +54,8 @@ func newFleet(t *testing.T, mode string, providers int) *processGroup {
 	// If two providers of a new interface start at the same time, one of them fails in dubbo-go,
 	// because both try to create the document with the name of the application.
 	for range providers {
-		provider := f.startProvider(t, "")
-		dubbotest.AwaitListed(t, provider)
-		f.providers = append(f.providers, provider)
+		f.providers = append(f.providers, f.startProvider(t, ""))
+		f.awaitListed(t, len(f.providers))
 	}
 	f.startCallers(t)
 	return f
@@ -68,6 +68,20 @@ func (f *processGroup) startProvider(t *testing.T, color string) *dubbotest.Node
 		App: f.service, Color: color, Plain: color == "", Registry: f.server.Addr(), RulesGroup: f.service,
 		Mode: f.mode, Provide: []string{f.iface}, Quick: true,
 	})
+}
+
+// awaitListed waits until the registry contains this number of providers under each name.
+func (f *processGroup) awaitListed(t *testing.T, providers int) {
+	t.Helper()
+	for _, name := range f.names {
+		eventually.NoError(t, name+" is registered", func() error {
+			list, err := f.server.AdminList(t.Context(), group, name)
+			if err == nil && len(list) != providers {
+				err = fmt.Errorf("%d providers, want %d", len(list), providers)
+			}
+			return err
+		})
+	}
 }
 
 // startCallers starts the callers without the SDK.
