@@ -18,8 +18,10 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/shared"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 // insideEnv marks the process that runs in the private network.
@@ -91,7 +93,12 @@ func AtExit(f func()) {
 	atExit.funcs = append(atExit.funcs, f)
 }
 
+// pollInterval is longer than in other tests, because most conditions query a server, a browser or
+// another process. More frequent queries take CPU time from the work that the test waits for.
+const pollInterval = 50 * time.Millisecond
+
 func run(m interface{ Run() int }) int {
+	eventually.PollInterval = pollInterval
 	code := m.Run()
 	atExit.Lock()
 	defer atExit.Unlock()

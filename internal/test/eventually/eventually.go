@@ -10,13 +10,14 @@ import (
 // Limit is the longest time that a test waits for a condition.
 const Limit = 2 * time.Minute
 
-const pollInterval = 5 * time.Millisecond
+// PollInterval is the time between two checks of a condition. Only TestMain may change it.
+var PollInterval = 5 * time.Millisecond
 
 // True blocks until the condition holds. It fails the test after Limit and then names the
 // condition, such as "the colour is drained".
 func True(t testing.TB, what string, condition func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(Limit); !condition(); time.Sleep(pollInterval) {
+	for deadline := time.Now().Add(Limit); !condition(); time.Sleep(PollInterval) {
 		if time.Now().After(deadline) {
 			t.Fatalf("not within %v: %s", Limit, what)
 		}
@@ -26,7 +27,7 @@ func True(t testing.TB, what string, condition func() bool) {
 // NoError blocks until f returns nil. It fails the test after Limit with the last error.
 func NoError(t testing.TB, what string, f func() error) {
 	t.Helper()
-	for deadline := time.Now().Add(Limit); ; time.Sleep(pollInterval) {
+	for deadline := time.Now().Add(Limit); ; time.Sleep(PollInterval) {
 		err := f()
 		if err == nil {
 			return
