@@ -3,6 +3,7 @@ package javacaller
 import (
 	"context"
 	_ "embed"
+	"fmt"
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/dubbojava"
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
@@ -15,6 +16,18 @@ const DubboVersion = dubbojava.Version
 var source []byte
 
 func bundle() javabundle.Bundle { return dubbojava.Bundle("Caller", source) }
+
+// resolve returns the files of a caller, which include the interface of its service.
+func resolve(ctx context.Context, cfg Config) (*javabundle.Resolved, error) {
+	if cfg.Interface == "" {
+		return bundle().Resolve(ctx)
+	}
+	b, err := dubbojava.WithInterface(bundle(), cfg.Interface, cfg.Methods)
+	if err != nil {
+		return nil, fmt.Errorf("javacaller: %w", err)
+	}
+	return b.Resolve(ctx)
+}
 
 // Prepare downloads and checks the caller's artifacts (about 30 MB, once per machine), so that a
 // later Start needs no network. Pass it to loopback.Main.

@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/integration/internal/dubbojava"
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 	"github.com/bluegreen-go/bluegreen/integration/internal/proc"
 )
@@ -98,7 +97,7 @@ func Run(ctx context.Context, cfg Config) (*Caller, error) {
 	cfg = withDefaults(cfg)
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	files, err := bundle().Resolve(ctx)
+	files, err := resolve(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -137,12 +136,6 @@ func withDefaults(cfg Config) Config {
 }
 
 func (c *Caller) launch(ctx context.Context, files *javabundle.Resolved) error {
-	classes := filepath.Join(c.dir, "classes")
-	if c.cfg.Interface != "" {
-		if _, err := dubbojava.CompileInterface(ctx, files.Lib, c.dir, c.cfg.Interface, c.cfg.Methods); err != nil {
-			return fmt.Errorf("javacaller: %w", err)
-		}
-	}
 	l, ends, err := newLink()
 	if err != nil {
 		return fmt.Errorf("javacaller: %w", err)
@@ -150,7 +143,7 @@ func (c *Caller) launch(ctx context.Context, files *javabundle.Resolved) error {
 	c.link = l
 	defer ends.close()
 	c.process, err = proc.Start(proc.Config{
-		Path: files.Java, Args: c.javaArgs(classes, files), Dir: c.dir, Env: []string{"DUBBO_IP_TO_BIND=127.0.0.1"},
+		Path: files.Java, Args: c.javaArgs(files), Dir: c.dir, Env: []string{"DUBBO_IP_TO_BIND=127.0.0.1"},
 		Stdin: ends.stdin, Stdout: ends.stdout, Output: c.cfg.Output,
 	})
 	if err != nil {
@@ -162,7 +155,7 @@ func (c *Caller) launch(ctx context.Context, files *javabundle.Resolved) error {
 	return nil
 }
 
-func (c *Caller) javaArgs(classes string, files *javabundle.Resolved) []string {
+func (c *Caller) javaArgs(files *javabundle.Resolved) []string {
 	args := javabundle.Flags(
 		"-Xmx192m",
 		"-Duser.home="+c.dir,
@@ -178,7 +171,7 @@ func (c *Caller) javaArgs(classes string, files *javabundle.Resolved) []string {
 	} {
 		args = append(args, "-Dbluegreen."+name+"="+value)
 	}
-	return append(args, "-cp", classes+string(os.PathListSeparator)+files.ClassPath(), "bluegreen.integration.Caller")
+	return append(args, "-cp", files.ClassPath(), "bluegreen.integration.Caller")
 }
 
 // Stop ends the process and deletes its files. It may be called twice.

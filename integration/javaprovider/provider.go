@@ -128,7 +128,11 @@ func Run(ctx context.Context, cfg Config) (*Provider, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	files, err := bundle().Resolve(ctx)
+	b, err := dubbojava.WithInterface(bundle(), cfg.Interface, cfg.Methods)
+	if err != nil {
+		return nil, fmt.Errorf("javaprovider: %w", err)
+	}
+	files, err := b.Resolve(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -137,18 +141,14 @@ func Run(ctx context.Context, cfg Config) (*Provider, error) {
 		return nil, fmt.Errorf("javaprovider: %w", err)
 	}
 	p := &Provider{Cfg: cfg, dir: dir}
-	if err := p.launch(ctx, files); err != nil {
+	if err := p.launch(files); err != nil {
 		p.Stop()
 		return nil, fmt.Errorf("javaprovider: %w", err)
 	}
 	return p, nil
 }
 
-func (p *Provider) launch(ctx context.Context, files *javabundle.Resolved) error {
-	classes, err := dubbojava.CompileInterface(ctx, files.Lib, p.dir, p.Cfg.Interface, p.Cfg.Methods)
-	if err != nil {
-		return err
-	}
+func (p *Provider) launch(files *javabundle.Resolved) error {
 	childIn, in, err := os.Pipe()
 	if err != nil {
 		return err
@@ -156,12 +156,12 @@ func (p *Provider) launch(ctx context.Context, files *javabundle.Resolved) error
 	defer childIn.Close()
 	p.stdin = in
 	p.process, err = proc.Start(proc.Config{
-		Path: files.Java, Args: p.args(classes, files), Dir: p.dir, Stdin: childIn, Output: p.Cfg.Output,
+		Path: files.Java, Args: p.args(files), Dir: p.dir, Stdin: childIn, Output: p.Cfg.Output,
 	})
 	return err
 }
 
-func (p *Provider) args(classes string, files *javabundle.Resolved) []string {
+func (p *Provider) args(files *javabundle.Resolved) []string {
 	args := javabundle.Flags(
 		"-Xmx192m",
 		"-Duser.home="+p.dir,
@@ -179,7 +179,7 @@ func (p *Provider) args(classes string, files *javabundle.Resolved) []string {
 	} {
 		args = append(args, "-Dbluegreen."+name+"="+value)
 	}
-	return append(args, "-cp", classes+string(os.PathListSeparator)+files.ClassPath(), "bluegreen.integration.Provider")
+	return append(args, "-cp", files.ClassPath(), "bluegreen.integration.Provider")
 }
 
 // pairs returns the entries as key=value, separated by commas.

@@ -1,10 +1,10 @@
 package plaincallers_test
 
 import (
-	"crypto/rand"
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
@@ -41,10 +41,14 @@ type processGroup struct {
 	watcher        *javacaller.Caller
 }
 
+// fleets numbers the fleets. Their names are the same in each run, so that the Java interfaces are
+// compiled only once.
+var fleets atomic.Int32
+
 // newFleet starts providers and callers without the SDK.
 func newFleet(t *testing.T, mode string, providers int) *processGroup {
 	t.Helper()
-	id := "n" + strings.ToLower(rand.Text()[:8])
+	id := fmt.Sprint("n", fleets.Add(1))
 	f := &processGroup{server: nacos.Shared(t), service: "plain-" + id, iface: "bluegreen." + id + ".Order", mode: mode}
 	for i, name := range []string{"providers:" + f.iface + "::", f.service} {
 		if mode == dubbotest.All || mode == modes[i] {

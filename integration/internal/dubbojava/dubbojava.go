@@ -1,12 +1,11 @@
 // Package dubbojava contains the common parts of the Java programs in the tests: a fixed version of
-// Dubbo with a Nacos client, and interfaces that are generated and compiled when a program starts.
+// Dubbo with a Nacos client, and generated interfaces of services.
 package dubbojava
 
 import (
-	"context"
 	_ "embed"
 	"fmt"
-	"path/filepath"
+	"maps"
 	"regexp"
 	"strings"
 
@@ -38,15 +37,16 @@ var (
 	methodPattern = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 )
 
-// CompileInterface generates and compiles the Java interface of a service with methods that take
-// and return a protobuf StringValue. It returns the directory of the class, which is below dir.
-func CompileInterface(ctx context.Context, lib, dir, name string, methods []string) (classes string, err error) {
+// WithInterface returns the bundle with the Java interface of a service. The methods of the
+// interface take and return a protobuf StringValue.
+func WithInterface(b javabundle.Bundle, name string, methods []string) (javabundle.Bundle, error) {
 	path, text, err := interfaceSource(name, methods)
 	if err != nil {
-		return "", err
+		return b, err
 	}
-	classes = filepath.Join(dir, "classes")
-	return classes, javabundle.Compile(ctx, lib, map[string][]byte{path: text}, filepath.Join(dir, "src"), classes)
+	b.Sources = maps.Clone(b.Sources)
+	b.Sources[path] = text
+	return b, nil
 }
 
 // interfaceSource returns the path and the source text of an interface.

@@ -152,7 +152,7 @@ func (b Bundle) classes(ctx context.Context, tools tools, dir string, r *Resolve
 	defer os.RemoveAll(work)
 	out := filepath.Join(work, "classes")
 	if len(b.Sources) > 0 {
-		if err := Compile(ctx, r.Lib, b.Sources, filepath.Join(work, "src"), out); err != nil {
+		if err := compile(ctx, r.Lib, b.Sources, filepath.Join(work, "src"), out); err != nil {
 			return "", fmt.Errorf("javabundle: %s: %w", b.Name, err)
 		}
 	}
@@ -165,8 +165,8 @@ func (b Bundle) classes(ctx context.Context, tools tools, dir string, r *Resolve
 	return classes, nil
 }
 
-// Compile writes the sources below src and compiles them into out. The class path is lib.
-func Compile(ctx context.Context, lib string, sources map[string][]byte, src, out string) error {
+// compile writes the sources below src and compiles them into out. The class path is lib.
+func compile(ctx context.Context, lib string, sources map[string][]byte, src, out string) error {
 	javac, err := exec.LookPath("javac")
 	if err != nil {
 		return &MissingError{What: "a JDK (javac on the PATH, not only java)", Err: err}
