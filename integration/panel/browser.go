@@ -14,12 +14,13 @@ import (
 // is not on the PATH.
 const chromiumEnv = "BLUEGREEN_CHROMIUM"
 
-// FindChromium returns the path of the browser. The error is a *javabundle.MissingError.
+// FindChromium returns the path of the browser. It prefers the headless shell, which renders in the
+// same way and needs less than half of the CPU time. The error is a *javabundle.MissingError.
 func FindChromium() (string, error) {
 	if named := os.Getenv(chromiumEnv); named != "" {
 		return exec.LookPath(named)
 	}
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
+	for _, name := range []string{"chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"} {
 		if path, err := exec.LookPath(name); err == nil {
 			return path, nil
 		}
