@@ -23,8 +23,8 @@ func (s *Server) writeNames() error {
 	})
 }
 
-// writeBroker writes the configuration of the broker. It changes only paths and sizes, which
-// clients cannot notice.
+// writeBroker writes the configuration of the broker. It changes only paths, sizes and internal
+// intervals, which clients cannot notice.
 func (s *Server) writeBroker() error {
 	levels, err := delayLevels(s.opts.DelayLevels)
 	if err != nil {
@@ -46,10 +46,12 @@ func (s *Server) writeBroker() error {
 		// registration.
 		"registerNameServerPeriod": "10000",
 		// Each flush of the timer compares 40 MB and needs a second of CPU time.
-		"timerFlushIntervalMs":    "120000",
-		"storePathRootDir":        store,
-		"storePathCommitLog":      filepath.Join(store, "commitlog"),
-		"mappedFileSizeCommitLog": strconv.Itoa(16 << 20),
+		"timerFlushIntervalMs": "120000",
+		// After the start, a thread spins until this interval has passed. The default is 3 seconds.
+		"transactionMetricFlushInterval": "500",
+		"storePathRootDir":               store,
+		"storePathCommitLog":             filepath.Join(store, "commitlog"),
+		"mappedFileSizeCommitLog":        strconv.Itoa(16 << 20),
 		"mappedFileSizeConsumeQueue": strconv.Itoa(
 			20 * 15_000), // must be a multiple of 20 bytes, the size of an entry
 		"maxIndexNum":    "100000",

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 )
 
 // MQAdmin creates a script that runs RocketMQ's mqadmin. It returns the path of the script, and the
@@ -19,7 +22,8 @@ func (s *Server) MQAdmin() (script, home string, err error) {
 		return "", "", fmt.Errorf("rocketmq: %w", err)
 	}
 	script = filepath.Join(home, "mqadmin")
-	text := fmt.Sprintf("#!/bin/sh\nexec java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Duser.home='%s' -Drocketmq.home.dir='%s' -cp '%s' org.apache.rocketmq.tools.command.MQAdminStartup \"$@\"\n", home, home, s.files.ClassPath())
+	text := fmt.Sprintf("#!/bin/sh\nexec java %s -Duser.home='%s' -Drocketmq.home.dir='%s' -cp '%s' org.apache.rocketmq.tools.command.MQAdminStartup \"$@\"\n",
+		strings.Join(javabundle.Flags(), " "), home, home, s.files.ClassPath())
 	if err := os.WriteFile(script, []byte(text), 0o700); err != nil {
 		return "", "", fmt.Errorf("rocketmq: %w", err)
 	}
