@@ -65,7 +65,7 @@ var flags = []string{"test", "-vet=off", "-count=1", "-timeout", soak.Pick("40m"
 type suites []string
 
 // everything selects all packages. The slowest ones start first.
-var everything = suites{"./faults", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./elasticjob", "./plaincallers", "./release", "./..."}
+var everything = suites{"./faults", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./elasticjob", "./plaincallers", "./mqledger", "./release", "./rocketmq", "./..."}
 
 // Run returns the exit code of go test.
 func (s suites) Run() int {
@@ -143,6 +143,9 @@ func (s suites) test(ctx context.Context, folder string) int {
 	cmd := exec.CommandContext(ctx, "go", slices.Concat(flags, s)...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.Env = append(loopback.Outside(os.Environ()), shared.Env+"="+folder)
+	if !soak.On() { // the long form measures costs with the default
+		cmd.Env = append(cmd.Env, "GOGC=400") // saves CPU time; the processes are small
+	}
 	cmd.SysProcAttr = group() // so that an interrupt also reaches the test binaries
 	cmd.Cancel = func() error { return interrupt(cmd.Process) }
 	cmd.WaitDelay = time.Minute
