@@ -3,6 +3,7 @@ package conformance
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 )
@@ -21,15 +22,22 @@ func Run(t *testing.T, target Target) {
 		target.PushDelay = 500 * time.Millisecond
 	}
 	s := &suite{Target: target, run: fmt.Sprintf("%08x", rand.Uint32())}
+	const expiry = "console edits of a batch"
+	calm, stormy := s.calm(), s.stormy()
+	if s.PassTime == nil {
+		calm[expiry] = s.consoleBatch
+	} else { // the test moves the clock, which would disturb other tests
+		stormy = slices.Insert(stormy, 0, step{expiry, s.consoleBatch})
+	}
 	t.Run("calm", func(t *testing.T) {
-		for name, test := range s.calm() {
+		for name, test := range calm {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				test(t)
 			})
 		}
 	})
-	for _, step := range s.stormy() {
+	for _, step := range stormy {
 		t.Run(step.name, step.test)
 	}
 }
@@ -74,7 +82,6 @@ func (s *suite) calm() map[string]func(*testing.T) {
 
 func (s *suite) stormy() []step {
 	return []step{
-		{"console edits of a batch", s.consoleBatch}, // moves the clock
 		{"redo after a cut", s.redo},
 		{"redo of a disabled instance", s.redoDisabled},
 		{"update while cut off", s.updateWhileCut},
