@@ -27,6 +27,14 @@ func TestMain(m *testing.M) {
 	os.Exit(loopback.Shared(m, nacos.Prepare))
 }
 
+// parallelIfShort runs the default form of a test in parallel with others, because it mostly waits.
+// The long form needs both processors.
+func parallelIfShort(t *testing.T) {
+	if !soak.On() {
+		t.Parallel()
+	}
+}
+
 // TestEveryProcessFollows measures how fast all processes follow changes of the rules.
 func TestEveryProcessFollows(t *testing.T) {
 	target := soak.Pick(
@@ -40,12 +48,14 @@ func TestEveryProcessFollows(t *testing.T) {
 // TestLeaks makes fewer changes than the long form with the devstack, because a push takes half a
 // second with a real Nacos.
 func TestLeaks(t *testing.T) {
+	parallelIfShort(t)
 	leaksuite.Run(t, leaksuite.Target{Addr: nacos.Shared(t).Addr(), Changes: 25, Cycles: 3})
 }
 
 // TestRestarts restarts processes under load; no call may fail. The devstack tests both modes in
 // every run.
 func TestRestarts(t *testing.T) {
+	parallelIfShort(t)
 	for _, mode := range soak.Pick([]string{dubbotest.Application}, []string{dubbotest.Interface, dubbotest.Application}) {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
@@ -62,6 +72,7 @@ const outage = 5 * time.Second
 
 // TestRegistration checks that the registrations of processes follow the rules.
 func TestRegistration(t *testing.T) {
+	parallelIfShort(t)
 	server := nacos.Shared(t)
 	through, port, err := proxy.StartPair(server.Host(), server.Port())
 	if err != nil {

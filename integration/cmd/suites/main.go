@@ -65,7 +65,10 @@ var flags = []string{"test", "-vet=off", "-count=1", "-timeout", soak.Pick("40m"
 type suites []string
 
 // everything selects all packages. The slowest ones start first.
-var everything = suites{"./faults", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./elasticjob", "./plaincallers", "./mqledger", "./release", "./rocketmq", "./..."}
+var everything = suites{
+	"./faults", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./elasticjob", "./plaincallers",
+	"./release", "./mqledger", "./rocketmq", "./mqproxy", "./...",
+}
 
 // Run returns the exit code of go test.
 func (s suites) Run() int {
