@@ -22,6 +22,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/shared"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
 // insideEnv marks the process that runs in the private network.
@@ -98,7 +99,9 @@ func AtExit(f func()) {
 const pollInterval = 50 * time.Millisecond
 
 func run(m interface{ Run() int }) int {
-	eventually.PollInterval = pollInterval
+	if !soak.On() { // the long form measures times
+		eventually.PollInterval = pollInterval
+	}
 	code := m.Run()
 	atExit.Lock()
 	defer atExit.Unlock()
