@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/proxy"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
 // realNacos is a server behind a proxy.
@@ -54,11 +55,11 @@ func TestNacos(t *testing.T) {
 	}
 	t.Cleanup(p.Close)
 	n := realNacos{s, p, *constant.NewServerConfig("127.0.0.1", uint64(port))}
-	t.Run("conformance", func(t *testing.T) {
-		conformance.Run(t, conformance.Target{
-			Servers: []constant.ServerConfig{n.through}, Admin: conformance.HTTPAdmin(s.Addr()), HTTP: s.Addr(), Cut: n.cut, Restart: n.restart,
-		})
-	})
+	target := conformance.Target{Servers: []constant.ServerConfig{n.through}, Admin: conformance.HTTPAdmin(s.Addr()), HTTP: s.Addr(), Cut: n.cut}
+	if soak.On() { // the suites faults and jobs restart Nacos in every run
+		target.Restart = n.restart
+	}
+	t.Run("conformance", func(t *testing.T) { conformance.Run(t, target) })
 	t.Run("coordinator", func(t *testing.T) { testCoordinator(t, n) })
 	t.Run("stop", func(t *testing.T) { testStop(t, s) })
 }
