@@ -87,12 +87,17 @@ func (w *testCluster) plainFollows(t *testing.T) {
 	w.share(t, 1, 1)
 }
 
-// plainOnBlue returns the fraction of the plain caller's next answers that comes from blue.
+// plainOnBlue returns the fraction of the plain caller's next answers that comes from blue. It
+// returns 1 if the caller gets no answer, because the caller then does not follow either.
 func (w *testCluster) plainOnBlue(t *testing.T) float64 {
 	t.Helper()
 	got := tally{failed: map[string]int{}, crossed: map[string]int{}, ports: map[string]int{}}
 	got.add("plain", dubbotest.Result{}, w.plain.Call("x.order", "", 200, callers))
-	return float64(got.on(sdk.Blue)) / float64(max(1, got.on(sdk.Blue)+got.on(sdk.Green)))
+	answers := got.on(sdk.Blue) + got.on(sdk.Green)
+	if answers == 0 {
+		return 1
+	}
+	return float64(got.on(sdk.Blue)) / float64(answers)
 }
 
 // converged waits until the operator reports that all processes have converged.
