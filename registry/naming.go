@@ -63,8 +63,10 @@ var _ naming_client.INamingClient = (*Naming)(nil)
 //
 // Decorate starts one goroutine that writes the records and compares them with the registry, and,
 // with [WithReader], one that verifies the lists that subscribers have received. Shutdown ends
-// both.
+// both. If inner comes directly from nacos-sdk-go v2.3.5, Decorate also ends the deadlocks that can
+// keep it from reconnecting.
 func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Option) *Naming {
+	naming.BreakDeadlocks(inner)
 	ctx, cancel := context.WithCancel(context.Background())
 	n := &Naming{
 		INamingClient: inner, client: client, id: client.Identity(), cfg: newConfig(opts), log: client.Logger(),

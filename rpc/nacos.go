@@ -76,6 +76,7 @@ func (r Registry) own(in *Installed, opts []registry.Option) (*registry.Naming, 
 	if err != nil {
 		return nil, err
 	}
+	naming.BreakDeadlocks(entry.Client())
 	reader := registry.WithReader(func() (registry.Reader, error) { return naming.Open(servers, cfg) })
 	probe := nacosprobe.New(nacosprobe.Target{Servers: servers, TLS: cfg.TLSCfg, Username: cfg.Username, Password: cfg.Password})
 	client.OnShutdown(sdk.StopClients, "registry "+r.Address, func(context.Context) error { probe.Close(); return nil })

@@ -80,6 +80,7 @@ func (s *suite) namingClient(t testing.TB, namespace string) connected {
 		t.Fatalf("new naming client: %v", err)
 	}
 	t.Cleanup(func() { closeSoon(connected{c}.CloseClient) })
+	naming.BreakDeadlocks(c)
 	naming.AwaitRedo(c)
 	return connected{c}
 }

@@ -50,6 +50,7 @@ func Open(servers []constant.ServerConfig, client constant.ClientConfig) (*Clien
 		cancel()
 		return nil, fmt.Errorf("nacos: %w", err)
 	}
+	BreakDeadlocks(proxy)
 	AwaitRedo(proxy)
 	return &Client{NamingGrpcProxy: proxy, holder: holder, namespace: client.NamespaceId, cancel: cancel}, nil
 }

@@ -1,0 +1,39 @@
+package rpc
+
+import (
+	"testing"
+
+	gostnacos "github.com/dubbogo/gost/database/kv/nacos"
+
+	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+func TestPooledClientRecoversFromDeadlock(t *testing.T) {
+	dev := devstack.RunT(t)
+	source, err := sdk.NewMemorySource()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := Registry{Address: dev.Addr(), CacheDir: tempdir.New(t), LogDir: tempdir.New(t)}
+	servers, cfg, err := r.config(r.Address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	entry, err := gostnacos.NewNacosNamingClient(r.pooled(), true, servers, cfg) // own finds this entry in the pool
+	if err != nil {
+		t.Fatal(err)
+	}
+	inner := entry.Client()
+	t.Cleanup(func() { naming.OneByOne(inner.CloseClient) })
+	client := sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue}, source)
+	if _, err := r.own(&Installed{tracer: tracing.New(client), routers: &routers{}}, nil); err != nil {
+		t.Fatal(err)
+	}
+	namingtest.CheckRecovery(t, dev, inner)
+}
