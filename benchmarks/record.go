@@ -14,8 +14,8 @@ import (
 // documentation.
 const Env = "BLUEGREEN_BENCH"
 
-// InFull reports whether complete measurements are requested. Otherwise tests measure only enough
-// to detect that a step has become many times slower.
+// InFull reports whether complete measurements are requested. Otherwise tests check allocations and
+// results, but no ratio of times, because that also depends on the load of the machine.
 func InFull() bool { return os.Getenv(Env) != "" }
 
 // pages lists the pages with tables, relative to the root of the repository.

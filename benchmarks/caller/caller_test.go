@@ -103,7 +103,7 @@ var limits = map[int]struct{ routed, balanced float64 }{
 func cheaper(t *testing.T, s *benchmarks.Side, n int) {
 	t.Helper()
 	for name, limit := range map[string]float64{routed: limits[n].routed, balanced: limits[n].balanced} {
-		if got := s.Ratio(name, plain); got.Low > limit {
+		if got := s.Ratio(name, plain); benchmarks.InFull() && got.Low > limit {
 			t.Errorf("%d instances, %s: %v times the CPU time of dubbo-go without, want at most %.2f", n, name, got, limit)
 		}
 		if got, most := s.Allocs[name], s.Allocs[plain]; got > most {

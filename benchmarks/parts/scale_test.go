@@ -130,10 +130,10 @@ func repeatDuring(again, do func()) {
 // second. For comparison, it measures them while an unused list is replaced, because two cores of a
 // processor always influence each other.
 func TestReadersAreNotSlowed(t *testing.T) {
-	rounds, limit := 11, 1.5
-	if benchmarks.InFull() {
-		rounds, limit = 61, 1.05
+	if !benchmarks.InFull() {
+		t.Skipf("compares only times; %s=1 measures them", benchmarks.Env)
 	}
+	const rounds, limit = 61, 1.05
 	e, service := newCallerState(t, 1), instances(1000)
 	var now, other atomic.Pointer[snapshot]
 	now.Store(take(service))

@@ -48,7 +48,7 @@ func TestTextBesideBaggage(t *testing.T) {
 		if n > 4 {
 			least = 4 // each decision costs the same in both; only the overhead of the baggage is saved
 		}
-		if got := s.Ratio(otelRead, ownRead); got.High < least {
+		if got := s.Ratio(otelRead, ownRead); benchmarks.InFull() && got.High < least {
 			t.Errorf("%d channels: extracting baggage takes %v times as long as reading our text, want at least %.0f", n, got, least)
 		}
 		for _, name := range []string{ownRead, ownWrite} {
