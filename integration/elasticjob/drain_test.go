@@ -193,7 +193,7 @@ func TestKilledInARun(t *testing.T) {
 }
 
 // TestSlowLeader covers a leader that notices late that it is disabled. ElasticJob then does not
-// assign its items to other servers.
+// assign its items to other servers. The next leader then misses the end of the drain.
 func TestSlowLeader(t *testing.T) {
 	w := newTestCluster(t, elasticjob.Cluster{Jobs: "settle,4,0/1 * * * * ?"})
 	blue, _ := w.startServers(w.blue, w.green)
@@ -208,6 +208,29 @@ func TestSlowLeader(t *testing.T) {
 	resumed := time.Now()
 	w.until("green runs all", func() bool { return w.greenRunsAll(resumed, 4) })
 	t.Logf("MEASURED: green runs all items %s after the pause", time.Since(resumed).Round(time.Millisecond))
+
+	finish := w.stallResharding()
+	w.stage(sdk.Full)
+	w.until("blue is enabled", func() bool { s, _ := w.node("settle/servers/" + w.blue.ip); return s == "ENABLED" })
+	enabled := time.Now()
+	finish()
+	w.until("blue runs again", func() bool { return len(w.starts(w.blue.ip, enabled)) > 0 })
+}
+
+// stallResharding makes the leader read the servers and then wait for a run, until finish is called.
+func (w *testCluster) stallResharding() (finish func()) {
+	w.t.Helper()
+	job, acl := "/"+w.under+"/settle/", zk.WorldACL(zk.PermAll)
+	owner, _ := w.node("settle/sharding/0/instance")
+	w.until("resharding is requested during a run", func() bool {
+		_, err := w.person.Multi(
+			&zk.CreateRequest{Path: job + "sharding/0/running", Data: []byte(owner), Acl: acl},
+			&zk.CreateRequest{Path: job + "leader/sharding/necessary", Acl: acl},
+		)
+		return err == nil
+	})
+	<-time.After(1500 * time.Millisecond)                               // a trigger time; a slower leader misses nothing
+	return func() { _ = w.person.Delete(job+"sharding/0/running", -1) } // a real run may have removed the mark
 }
 
 // TestClose checks that a drainer leaves no goroutines behind, also if ZooKeeper does not respond.

@@ -55,11 +55,8 @@ func TestDrainAndBack(t *testing.T) {
 		w.server("back", "settle", blue1, "ENABLED")
 		w.server("back", "settle", blue2, "DISABLED")
 		w.wantState("back", "settle", Active)
-		reads := w.z.calls()
-		time.Sleep(time.Minute)
-		if n := w.z.calls() - reads; n > 130 {
-			t.Errorf("%d reads in an idle minute, want no more than the list of jobs", n)
-		}
+		time.Sleep(2 * askAfter) // the drainer checks the shards of the enabled server
+		w.wantIdle("back")
 	})
 }
 

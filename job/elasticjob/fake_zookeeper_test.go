@@ -19,6 +19,7 @@ type fakeZooKeeper struct {
 	watches map[string]bool
 	event   func(zk.Event)
 	fault   error         // returned by every call
+	noWrite error         // returned by every write
 	hang    chan struct{} // every call waits until it is closed
 	reads   int
 	doubled int               // watches that were set twice; the real client would keep both
@@ -63,6 +64,12 @@ func (z *fakeZooKeeper) fail(err error) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.fault = err
+}
+
+func (z *fakeZooKeeper) failWrites(err error) {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	z.noWrite = err
 }
 
 func (z *fakeZooKeeper) Children(p string) ([]string, *zk.Stat, error) {
@@ -150,9 +157,12 @@ func (z *fakeZooKeeper) Multi(ops ...any) ([]zk.MultiResponse, error) {
 		return nil, err
 	}
 	z.mu.Lock()
-	faster := z.writing
+	faster, fault := z.writing, z.noWrite
 	z.writing = nil
 	z.mu.Unlock()
+	if fault != nil {
+		return nil, fault
+	}
 	if faster != nil {
 		faster()
 	}

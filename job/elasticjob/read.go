@@ -14,7 +14,7 @@ import (
 const readers = 8
 
 // job reads the state of a job. With watch, it sets watches on all changes that may start a run: a
-// changed status of a server, or an instance that joins.
+// changed status of a server, an instance that joins, or a resharding.
 //
 // It reads the instances last. If a mark is gone because its instance is gone, the snapshot
 // therefore does not contain the instance either.
@@ -26,7 +26,7 @@ func (t *tree) job(name string, watch bool) (*snapshot, error) {
 		func() error { return t.readServers(s, base+"/servers", watch) },
 		func() error { return t.readRecords(s, t.records(name)) },
 		func() error { return t.readConfig(s, base+"/config") },
-		func() error { return t.readLeader(s, base+"/leader") },
+		func() error { return t.readLeader(s, base+"/leader", watch) },
 		func() error { return t.readItems(s, base+"/sharding") },
 	}
 	if err := together(len(parts), func(i int) error { return parts[i]() }); err != nil {
@@ -140,11 +140,11 @@ func (t *tree) readConfig(s *snapshot, path string) error {
 	return err
 }
 
-func (t *tree) readLeader(s *snapshot, path string) (err error) {
+func (t *tree) readLeader(s *snapshot, path string, watch bool) (err error) {
 	if s.Leader, _, _, err = t.get(path+"/election/instance", false); err != nil {
 		return err
 	}
-	flags, _, err := t.children(path+"/sharding", false) // "necessary" or "processing"
+	flags, _, err := t.children(path+"/sharding", watch) // "necessary" or "processing"
 	s.Resharding = len(flags) > 0
 	return err
 }

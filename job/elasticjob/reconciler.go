@@ -56,7 +56,7 @@ func (k *reconciler) reconcile() (wait time.Duration) {
 	if !wants.Blue.Known && !wants.Green.Known {
 		return 0
 	}
-	watch := closed || k.remembers()
+	watch := closed || k.needsWatches()
 	for range rounds {
 		s, err := k.d.tree.job(k.name, watch)
 		if k.ctx.Err() != nil {
@@ -69,13 +69,15 @@ func (k *reconciler) reconcile() (wait time.Duration) {
 			return k.d.cfg.Poll
 		}
 		k.d.answered()
+		before := k.past
 		var j evaluation
-		j, k.past = evaluate(k.d.cfg, time.Now(), s, wants, k.past)
+		j, k.past = evaluate(k.d.cfg, time.Now(), s, wants, before)
 		if len(j.Writes) == 0 {
 			k.publishStatus(wants, j)
-			return k.recheckDelay(closed || watch != k.remembers(), j)
+			return k.recheckDelay(closed || !watch && k.needsWatches(), j)
 		}
 		if err := k.write(j.Writes); err != nil {
+			k.past.enabled = firstOf(k.past.enabled, before.enabled) // repeat the check of the shards
 			k.d.log.Warn("bluegreen: cannot write to ElasticJob's tree", "job", k.name, "error", err)
 			if refused(err) {
 				k.publishStatus(wants, j.with(wants, Reason{State: Stuck, Item: -1, Text: "cannot be written: " + err.Error()}))
@@ -89,6 +91,8 @@ func (k *reconciler) reconcile() (wait time.Duration) {
 // recheckDelay returns the delay until the next check of a job that is in the required state.
 func (k *reconciler) recheckDelay(more bool, j evaluation) time.Duration {
 	switch {
+	case k.awaitsShards() && !k.past.last.Resharding: // a watch reports the end of a resharding
+		return k.d.cfg.Poll
 	case !more:
 		return 0
 	case j.Status.Blue.State <= Drained && j.Status.Green.State <= Drained:
@@ -98,8 +102,14 @@ func (k *reconciler) recheckDelay(more bool, j evaluation) time.Duration {
 	}
 }
 
-// remembers reports whether the last check found records of disabled servers.
-func (k *reconciler) remembers() bool { return k.past.last != nil && len(k.past.last.Records) > 0 }
+// needsWatches reports whether the job must be watched even if no colour is drained: it has records
+// of disabled servers, or an enabled server waits for shards.
+func (k *reconciler) needsWatches() bool {
+	return k.awaitsShards() || k.past.last != nil && len(k.past.last.Records) > 0
+}
+
+// awaitsShards reports whether a server was enabled and its shards have not been checked yet.
+func (k *reconciler) awaitsShards() bool { return !k.past.enabled.IsZero() }
 
 func (k *reconciler) write(writes []write) error {
 	for _, w := range writes {

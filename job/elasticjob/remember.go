@@ -190,10 +190,10 @@ func (r *review) missedEnabling(writes []write) bool {
 	case enablesServer(writes):
 		r.next.enabled = r.at
 	case r.before.enabled.IsZero():
-	case r.at.Sub(r.before.enabled) < askAfter || !r.mayReshard():
+	case r.at.Sub(r.before.enabled) < askAfter || r.s.Resharding:
 		r.next.enabled = r.before.enabled
 	default:
-		return r.hasIdleInstance()
+		return r.mayReshard() && r.hasIdleInstance()
 	}
 	return false
 }
