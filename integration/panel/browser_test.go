@@ -48,7 +48,17 @@ func (s *shared) start() {
 	)
 	quiet := func(string, ...any) {} // the library does not know all events of a newer browser
 	ctx, closed := chromedp.NewContext(allocator, chromedp.WithErrorf(quiet), chromedp.WithLogf(quiet))
-	s.ctx, s.end = ctx, func() { closed(); freed() }
+	s.ctx, s.end = ctx, sync.OnceFunc(func() {
+		// Ask the browser to exit. The library only kills the program that it has started, and on
+		// Debian that is a script with the browser as its child.
+		limited, cancel := context.WithTimeout(ctx, eventually.Limit)
+		defer cancel()
+		if s.err == nil {
+			_ = chromedp.Cancel(limited) // the kill follows in any case
+		}
+		closed()
+		freed()
+	})
 	s.err = chromedp.Run(ctx)
 }
 
