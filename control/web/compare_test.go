@@ -145,7 +145,7 @@ func TestCurvePassesOverShortGaps(t *testing.T) {
 // worse. The page of a service has its own charts.
 func TestComparisonOnThePage(t *testing.T) {
 	e := newTestPanel(t)
-	e.awaitPoll() // the poller then pauses until the processes have reported
+	e.awaitPoll() // a moment before all reports are stored would delay the next one by momentEvery
 	e.begin(func(s *run.State) { s.At = 1 })
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
@@ -156,7 +156,7 @@ func TestComparisonOnThePage(t *testing.T) {
 	}
 	for _, r := range reports {
 		r.Seq++
-		r.Caps = append(r.Caps, failuresPart)
+		r.Caps, r.Channels = append(slices.Clone(r.Caps), failuresPart), slices.Clone(r.Channels) // the poller reads the stored ones
 		r.Channels[0].Load = sdk.Load{Revision: r.Channels[0].Revision, Started: sdk.PerColor[float64]{}.With(r.Identity.Color, 20), P99: 50 * time.Millisecond}
 		if r.Identity.Color == sdk.Blue && r.Identity.Service == "payment" {
 			r.Channels[0].Load.Failed.Blue = 240
@@ -164,7 +164,12 @@ func TestComparisonOnThePage(t *testing.T) {
 		e.memory.PutAgent(r)
 	}
 	e.panel.poller.get(t.Context(), func(s *snapshot) bool {
-		return len(s.channels[0].moments) > 0 && s.channels[0].moments[len(s.channels[0].moments)-1].loads[0].Blue.rate > 0
+		moments := s.channels[0].moments
+		if len(moments) == 0 {
+			return false
+		}
+		load := moments[len(moments)-1].loads[0]
+		return load.Blue.rate == 40 && load.Green.rate == 40 // all four reports
 	})
 	page := e.browser().get("/channels/checkout")
 	for _, want := range []string{
