@@ -229,7 +229,8 @@ func (w *testCluster) stallResharding() (finish func()) {
 		)
 		return err == nil
 	})
-	<-time.After(1500 * time.Millisecond)                               // a trigger time; a slower leader misses nothing
+	// Let a trigger time pass. A slower leader sees the enabled server, and the test passes too.
+	<-time.After(1500 * time.Millisecond)
 	return func() { _ = w.person.Delete(job+"sharding/0/running", -1) } // a real run may have removed the mark
 }
 
