@@ -266,6 +266,14 @@ func (w *testCluster) node(path string) (string, *zk.Stat) {
 	return string(data), stat
 }
 
+// blueIs returns the condition that blue's server has the given status in the job settle.
+func (w *testCluster) blueIs(status string) func() bool {
+	return func() bool {
+		got, _ := w.node("settle/servers/" + w.blue.ip)
+		return got == status
+	}
+}
+
 func (w *testCluster) set(path, data string) {
 	w.t.Helper()
 	if _, err := w.person.Set("/"+w.under+"/"+path, []byte(data), -1); err != nil {

@@ -26,7 +26,7 @@ func TestRelease(t *testing.T) {
 	// Drain blue during a run.
 	w.holds("settle")
 	w.stage(sdk.Registered)
-	w.until("blue is disabled", func() bool { s, _ := w.node("settle/servers/" + w.blue.ip); return s == "DISABLED" })
+	w.until("blue is disabled", w.blueIs("DISABLED"))
 	_, stat := w.node("settle/servers/" + w.blue.ip)
 	disabled := time.UnixMilli(stat.Mtime)
 	running := w.awaits("in the middle of a run", "settle", drainer.Draining)
@@ -139,7 +139,7 @@ func back(w *testCluster, blue *elasticjob.Node) {
 	t.Helper()
 	opened := time.Now()
 	w.stage(sdk.Full)
-	enabled := func() bool { s, _ := w.node("settle/servers/" + w.blue.ip); return s == "ENABLED" }
+	enabled := w.blueIs("ENABLED")
 	w.until("blue is enabled", enabled)
 	w.until("blue runs again", func() bool { return len(w.starts(w.blue.ip, opened)) > 0 })
 
@@ -202,7 +202,7 @@ func TestSlowLeader(t *testing.T) {
 	resume := blue.Pause()
 	defer resume()
 	w.stage(sdk.Registered)
-	w.until("blue is disabled", func() bool { s, _ := w.node("settle/servers/" + w.blue.ip); return s == "DISABLED" })
+	w.until("blue is disabled", w.blueIs("DISABLED"))
 	<-time.After(700 * time.Millisecond) // like a garbage collection
 	resume()
 	resumed := time.Now()
@@ -211,7 +211,7 @@ func TestSlowLeader(t *testing.T) {
 
 	finish := w.stallResharding()
 	w.stage(sdk.Full)
-	w.until("blue is enabled", func() bool { s, _ := w.node("settle/servers/" + w.blue.ip); return s == "ENABLED" })
+	w.until("blue is enabled", w.blueIs("ENABLED"))
 	enabled := time.Now()
 	finish()
 	w.until("blue runs again", func() bool { return len(w.starts(w.blue.ip, enabled)) > 0 })
