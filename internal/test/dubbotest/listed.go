@@ -2,14 +2,13 @@ package dubbotest
 
 import (
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 	"testing"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/address"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
@@ -52,13 +51,16 @@ func (c Config) names() (all []string) {
 
 func openRegistry(t testing.TB, addr string) *naming.Client {
 	t.Helper()
-	host, text, _ := net.SplitHostPort(addr)
-	port, err := strconv.ParseUint(text, 10, 16)
+	members, err := address.List(addr)
 	if err != nil {
-		t.Fatalf("registry %q: %v", addr, err)
+		t.Fatal(err)
+	}
+	var servers []constant.ServerConfig
+	for _, m := range members {
+		servers = append(servers, *constant.NewServerConfig(m.Host, uint64(m.Port)))
 	}
 	dir := tempdir.New(t)
-	client, err := naming.Open([]constant.ServerConfig{*constant.NewServerConfig(host, port)}, constant.ClientConfig{
+	client, err := naming.Open(servers, constant.ClientConfig{
 		TimeoutMs: 5000, CacheDir: dir, LogDir: dir, NotLoadCacheAtStart: true, Username: login.User, Password: login.Password,
 	})
 	if err != nil {
