@@ -86,5 +86,5 @@ func clustered(members []*nacos.Server) network {
 		list = append(list, m.Addr())
 	}
 	addr := strings.Join(list, ",")
-	return network{server: members[0], operators: addr, wires: []wire{{addr: addr}, {addr: addr}}}
+	return network{server: members[0], operators: addr, wires: slices.Repeat([]wire{{addr: addr}}, wires)}
 }

@@ -69,22 +69,28 @@ func (w *testCluster) crashOnce(t *testing.T) tally {
 }
 
 // plainFollows sets the split to 1:9 and then to 1:1, and checks whether the plain caller follows.
-// After a crash of Nacos, dubbo-go can lose a subscription permanently. The SDK prevents this, but
+// After an outage of Nacos, dubbo-go can lose a subscription permanently. The SDK prevents this, but
 // a caller without it continues with its old list. It then keeps a drained colour busy until it is
 // restarted.
 func (w *testCluster) plainFollows(t *testing.T) {
 	t.Helper()
 	w.share(t, 1, 9)
-	const follow = 15 * time.Second // it takes a second, or never happens
-	for deadline := time.Now().Add(follow); w.plainOnBlue(t) > 0.25; {
-		if time.Now().After(deadline) {
-			w.logf("the plain caller has lost its subscription in the crash, and is started again")
-			w.plain.Stop()
-			w.startPlain(t)
-			break
-		}
+	if !w.plainShifts(t, 0.25) {
+		w.restartPlain(t)
 	}
 	w.share(t, 1, 1)
+}
+
+// plainShifts reports whether blue's fraction of the plain caller's answers falls to the limit.
+func (w *testCluster) plainShifts(t *testing.T, limit float64) bool {
+	t.Helper()
+	const follow = 15 * time.Second // it takes a few seconds, or never happens
+	for deadline := time.Now().Add(follow); w.plainOnBlue(t) > limit; {
+		if time.Now().After(deadline) {
+			return false
+		}
+	}
+	return true
 }
 
 // plainOnBlue returns the fraction of the plain caller's next answers that comes from blue. It

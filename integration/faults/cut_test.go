@@ -2,6 +2,7 @@ package faults_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -23,6 +24,9 @@ func (w *testCluster) cuts(t *testing.T) {
 			t.Run(fmt.Sprintf("%s of %v", kind, d), func(t *testing.T) { w.cut(t, kind, d) })
 		}
 	}
+	if soak.On() {
+		t.Run("the plain caller reconnects first", w.plainReconnectsFirst)
+	}
 }
 
 // turn cuts or reconnects wires.
@@ -37,10 +41,12 @@ func (w *testCluster) turn(t *testing.T, kind string, wires ...int) {
 	}
 }
 
+// cut disconnects the processes for d. The plain caller reconnects last, because Nacos removes the
+// records during a long outage; see plainReconnectsFirst.
 func (w *testCluster) cut(t *testing.T, kind string, d time.Duration) {
 	w.share(t, 1, 1)
 	m, from := w.mark(), time.Now()
-	w.turn(t, kind, providers, callersOf)
+	w.turn(t, kind, providers, sdkCallers, plainCaller)
 	published := make(chan time.Time, 1)
 	wait := beside(func() error {
 		published <- time.Now()
@@ -50,14 +56,19 @@ func (w *testCluster) cut(t *testing.T, kind string, d time.Duration) {
 	<-published
 	lasts(d)
 	during := w.since(m)
-	w.turn(t, "", providers, callersOf)
+	w.turn(t, "", providers, sdkCallers)
 	back := time.Now()
 	if err := wait(); err != nil {
 		t.Fatal(err)
 	}
 	w.logf("%s of %v: converged %.1f s after its end", kind, d, time.Since(back).Seconds())
 	w.settled(t)
+	w.turn(t, "", plainCaller)
+	isSubscribed := w.plainShifts(t, 0.375) // between the old and the new share
 	got := w.since(m)
+	if !isSubscribed {
+		w.restartPlain(t)
+	}
 	w.logf("%s of %v: during it %s", kind, d, &during)
 	w.logf("%s of %v: with what came after %s", kind, d, &got)
 	for _, l := range w.watcher.since(from) {
@@ -69,6 +80,27 @@ func (w *testCluster) cut(t *testing.T, kind string, d time.Duration) {
 	// registration when it reconnected.
 	got.wantWrites(t, 2)
 	w.follows(t, sdk.PerColor[int]{Blue: 1, Green: 3})
+}
+
+// plainReconnectsFirst lets the plain caller reconnect while Nacos has no records. The caller
+// accepts the empty list and fails until the providers have registered again.
+func (w *testCluster) plainReconnectsFirst(t *testing.T) {
+	m, from := w.mark(), time.Now()
+	w.turn(t, "reset", providers, sdkCallers, plainCaller)
+	eventually.True(t, "Nacos removes all records", func() bool {
+		return slices.ContainsFunc(w.watcher.since(from), func(l list) bool { return len(l.ports) == 0 })
+	})
+	w.turn(t, "", plainCaller)
+	lasts(10 * time.Second) // nacos-sdk-go tries to reconnect every 5 s
+	w.turn(t, "", providers, sdkCallers)
+	w.settled(t)
+	w.converged(t)
+	w.progress(t)
+	got := w.since(m)
+	w.logf("the plain caller reconnects first: %s", &got)
+	got.forgive("plain: ", "No provider available")
+	got.wantWhole(t)
+	w.plainFollows(t)
 }
 
 // settled waits until all records are correct and all callers have complete lists.

@@ -51,8 +51,9 @@ type testCluster struct {
 
 // The wires of a cluster.
 const (
-	providers = iota // of order, payment and the plain caller
-	callersOf        // of callers with the SDK
+	providers   = iota // of order and payment
+	sdkCallers         // of callers with the SDK
+	plainCaller        // of the caller without it
 	wires
 )
 
@@ -90,7 +91,7 @@ func newTestCluster(t *testing.T, n network) *testCluster {
 func (w *testCluster) spawnPlain() {
 	w.t.Helper()
 	w.plain = dubbotest.Spawn(w.t, dubbotest.Config{
-		App: "till", Plain: true, Registry: w.wires[providers].addr, Consume: []string{"x.order"}, Retries: 2, StreamPause: pause,
+		App: "till", Plain: true, Registry: w.wires[plainCaller].addr, Consume: []string{"x.order"}, Retries: 2, StreamPause: pause,
 	})
 }
 
@@ -100,9 +101,11 @@ func (w *testCluster) streamPlain(t *testing.T) {
 	w.plain.Stream("x.order", "x.payment", callers)
 }
 
-// startPlain starts a new plain caller that replaces the previous one.
-func (w *testCluster) startPlain(t *testing.T) {
+// restartPlain replaces a plain caller that has lost its subscription.
+func (w *testCluster) restartPlain(t *testing.T) {
 	t.Helper()
+	w.logf("the plain caller has lost its subscription in the outage, and is started again")
+	w.plain.Stop()
 	w.spawnPlain()
 	w.plain.Ready()
 	w.streamPlain(t)
@@ -168,7 +171,7 @@ func (w *testCluster) spawn(app string, c sdk.Color) *dubbotest.Node {
 func (w *testCluster) caller(app string) *dubbotest.Node {
 	w.t.Helper()
 	return dubbotest.Spawn(w.t, dubbotest.Config{
-		App: app, Registry: w.wires[callersOf].addr, RulesGroup: rulesGroup,
+		App: app, Registry: w.wires[sdkCallers].addr, RulesGroup: rulesGroup,
 		Consume: []string{"x.order"}, Retries: 2, StreamPause: pause, Quick: true,
 	})
 }
