@@ -23,6 +23,9 @@ var launcher []byte
 //go:embed java/LostRegistration.java
 var lostRegistration []byte
 
+//go:embed java/SafeBcryptPasswordEncoder.java
+var passwordEncoder []byte
+
 func bundle() javabundle.Bundle {
 	return javabundle.Bundle{
 		Name: "nacos-" + Version,
@@ -31,6 +34,8 @@ func bundle() javabundle.Bundle {
 		Sources: map[string][]byte{
 			"bluegreen/integration/NacosMain.java":        launcher,
 			"bluegreen/integration/LostRegistration.java": lostRegistration,
+
+			"com/alibaba/nacos/plugin/auth/impl/SafeBcryptPasswordEncoder.java": passwordEncoder,
 		},
 	}
 }
