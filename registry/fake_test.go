@@ -34,6 +34,8 @@ type fake struct {
 	fail    error
 	lost    error // returned by a write that was executed
 	refuse  bool
+	// isReconnected makes the client report a healthy server although writes fail.
+	isReconnected bool
 	// forbidden makes the registry refuse to list instances. nacos-sdk-go returns an empty list in
 	// this case.
 	forbidden bool

@@ -2,8 +2,12 @@ package registry
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -15,7 +19,7 @@ var errServerRefused = errors.New("no permission")
 func (f *fake) ServerHealthy() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.fail == nil || errors.Is(f.fail, errServerRefused)
+	return f.fail == nil || f.isReconnected || errors.Is(f.fail, errServerRefused)
 }
 
 func TestUnreachableServerIsOwedTheRecord(t *testing.T) {
@@ -40,6 +44,28 @@ func TestUnreachableServerIsOwedTheRecord(t *testing.T) {
 			t.Errorf("%d writes after the record was there", got-writes)
 		}
 	})
+}
+
+// A busy Nacos makes a new client reconnect. The client is often connected again when the failed
+// registration returns.
+func TestRegistrationDuringAReconnect(t *testing.T) {
+	for name, cause := range map[string]error{
+		"not connected":      errors.New("client not connected, current status:UNHEALTHY"),
+		"unknown connection": errors.New("Connection is unregistered."), //nolint:revive // the text of Nacos
+		"timeout":            status.Error(codes.DeadlineExceeded, "context deadline exceeded"),
+		"connection lost":    status.Error(codes.Unavailable, "error reading from server: EOF"),
+		"connection closed":  status.Error(codes.Canceled, "grpc: the client connection is closing"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, split(1, 4, sdk.Full, sdk.Full), func(b *testProcess) {
+				b.fake.set(func(f *fake) { f.fail, f.isReconnected = fmt.Errorf("10.0.0.9:8848: %w", cause), true })
+				b.register()
+				b.fake.set(func(f *fake) { f.fail = nil })
+				b.after(time.Minute)
+				b.want(true, 25, "25")
+			})
+		})
+	}
 }
 
 func TestServersNoIsAnError(t *testing.T) {

@@ -2,11 +2,14 @@ package nacosprobe
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"strings"
 	"testing"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
 // A Nacos that hangs still accepts connections, because its operating system does.
@@ -23,6 +26,9 @@ func TestExplainSilentServer(t *testing.T) {
 	got := p.Explain(t.Context(), cause)
 	if !errors.Is(got, cause) || !strings.Contains(got.Error(), "does not answer") || strings.Contains(got.Error(), "local file") {
 		t.Errorf("got %q, want that the server does not answer, and no word of local files", got)
+	}
+	if !naming.IsConnectionError(fmt.Errorf("register: %w", got)) {
+		t.Errorf("%q is not recognised as a connection error", got)
 	}
 	cause = errors.New("get config from remote nacos server fail, and is not allowed to read local file, err:context deadline exceeded")
 	if got := p.Explain(t.Context(), cause); !errors.Is(got, cause) || got.Error() != "context deadline exceeded" {

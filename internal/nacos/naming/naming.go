@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client/naming_cache"
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client/naming_grpc"
@@ -128,10 +127,4 @@ func (c *Client) Follow(group, service string, changed func()) (stop func(), err
 func (c *Client) Close() {
 	OneByOne(c.CloseClient)
 	c.cancel()
-}
-
-// NotConnected reports whether a client has refused a request because it has no connection.
-// nacos-sdk-go has no error type for this, so NotConnected checks the text.
-func NotConnected(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "client not connected")
 }

@@ -1,0 +1,39 @@
+package naming
+
+import (
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// NotConnected reports whether a client has refused a request because it has no connection.
+// nacos-sdk-go has no error type for this, so NotConnected checks the text.
+func NotConnected(err error) bool { return containsText(err, "client not connected") }
+
+// IsConnectionError reports whether a request has failed because of the connection, and not because
+// of its content. The client then reconnects, so the same request can succeed later.
+func IsConnectionError(err error) bool {
+	// A busy server can receive the first request before it has registered the connection.
+	return NotConnected(err) || containsText(err, "Connection is unregistered") ||
+		slices.Contains([]codes.Code{codes.DeadlineExceeded, codes.Unavailable, codes.Canceled}, status.Code(err))
+}
+
+// containsText reports whether err or an error that it wraps contains the text. A wrapper may omit
+// the text of its cause.
+func containsText(err error, text string) bool {
+	if err == nil {
+		return false
+	}
+	if strings.Contains(err.Error(), text) {
+		return true
+	}
+	switch e := err.(type) { //nolint:errorlint // this function unwraps
+	case interface{ Unwrap() error }:
+		return containsText(e.Unwrap(), text)
+	case interface{ Unwrap() []error }:
+		return slices.ContainsFunc(e.Unwrap(), func(cause error) bool { return containsText(cause, text) })
+	}
+	return false
+}
