@@ -79,7 +79,7 @@ func TestSimulate(t *testing.T) {
 		if err := os.WriteFile(traffic, []byte("{\"sed\": 1}\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		d.fails("simulate --traffic "+traffic+" "+file, exitError, traffic+": line 1: ", "want such as")
+		d.fails("simulate --traffic "+traffic+" "+file, exitError, traffic+": line 1: ", "did you mean seed?")
 		d.must("activate checkout")
 		ids, rules := filepath.Join(t.TempDir(), "ids"), filepath.Join(t.TempDir(), "gray.yaml")
 		for path, text := range map[string]string{

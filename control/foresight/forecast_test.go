@@ -325,10 +325,10 @@ func TestReadTraffic(t *testing.T) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 	for text, want := range map[string]string{
-		"{}\n{\"sed\": 1}":             "line 2: ",
-		"{\"seed\": -1}":               "line 1: ",
-		"\n \n{\"seed\": -1}":          "line 3: ",
-		strings.Repeat("x", maxLine+1): "line 1: ",
+		"{}\n{\"sed\": 1}":                    "line 2: ",
+		"{\"seed\": -1}":                      "line 1: ",
+		"\n \n{\"seed\": -1}":                 "line 3: ",
+		strings.Repeat("x", maxRequestSize+1): "line 1: ",
 	} {
 		if _, err := ReadTraffic(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -2,16 +2,19 @@ package foresight
 
 import (
 	"bufio"
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"time"
-	"unicode"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/jsonstream"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -32,95 +35,158 @@ type Request struct {
 	Calls []string `json:"calls,omitempty"`
 }
 
-// maxLine and maxRequests limit the size of a recording.
+// Limits of a recording.
 const (
-	maxLine     = 64 << 10
-	maxRequests = 1_000_000
+	maxRequestSize = 64 << 10 // bytes
+	maxRequests    = 1_000_000
 )
 
-// ReadTraffic reads a recording. An error contains the line number.
+const wantRequest = `{"seed": 7, "user": "ann", "attributes": {"user-id": "ann"}, "calls": ["order"]}`
+
+// ReadTraffic reads a recording: JSON objects, one after the other or in one list. An error contains
+// the field and the line at which its request begins.
 func ReadTraffic(in io.Reader) ([]Request, error) {
-	var all []Request
 	ahead := bufio.NewReader(in)
-	n := skipSpace(ahead)
-	if first, _ := ahead.Peek(1); string(first) == "[" { // one JSON list, as other tools write it
-		return readList(ahead)
+	if mark, _ := ahead.Peek(3); string(mark) == "\ufeff" {
+		_, _ = ahead.Discard(len(mark)) // cannot fail after Peek
 	}
-	lines := bufio.NewScanner(ahead)
-	lines.Buffer(nil, maxLine)
-	for lines.Scan() {
-		n++
-		text := bytes.TrimSpace(lines.Bytes())
-		if len(text) == 0 {
-			continue
-		}
-		if len(all) == maxRequests {
-			return nil, fmt.Errorf("line %d: more than %d requests", n, maxRequests)
-		}
-		dec := json.NewDecoder(bytes.NewReader(text))
-		for more := 0; more == 0 || dec.More(); more++ { // one line may contain several
-			r, err := readRequest(dec, n+more*maxRequests)
-			if err != nil {
-				return nil, fmt.Errorf("line %d: %w", n, err)
-			}
-			all = append(all, r)
+	r := recording{in: jsonstream.New(ahead, maxRequestSize)}
+	var err error
+	for err == nil {
+		if r.isList = r.in.Next() == '['; r.isList {
+			err = r.in.List(r.read)
+		} else {
+			err = r.read()
 		}
 	}
-	if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
-		return nil, fmt.Errorf("line %d: longer than %d KiB: want one request a line", n+1, maxLine>>10)
-	} else if err != nil {
-		return nil, fmt.Errorf("line %d: %w", n+1, err)
+	if errors.Is(err, io.EOF) {
+		return r.all, nil
+	}
+	if _, hasLine := errors.AsType[*sdk.FieldError](err); hasLine {
+		return nil, err
+	}
+	if _, syntax := errors.AsType[*json.SyntaxError](err); syntax || errors.Is(err, io.ErrUnexpectedEOF) {
+		err = fmt.Errorf("not valid JSON (%w): want requests such as %s", err, wantRequest)
+	} else if errors.Is(err, jsonstream.ErrTooLarge) {
+		err = fmt.Errorf("the request is %w", err)
+	}
+	return nil, &sdk.FieldError{Line: r.in.NextLine(), Err: err}
+}
+
+// recording is the state while a recording is read.
+type recording struct {
+	in     *jsonstream.Decoder
+	all    []Request
+	isList bool
+	line   int // of the last request
+	before int // number of requests before the last one on its line
+}
+
+// read reads the next request.
+func (r *recording) read() error {
+	var raw json.RawMessage
+	if err := r.in.Decode(&raw); err != nil {
+		return err
+	}
+	line := r.in.Line(r.in.InputOffset() - int64(len(raw)))
+	if r.before++; line != r.line {
+		r.line, r.before = line, 0
+	}
+	if len(r.all) == maxRequests {
+		return &sdk.FieldError{Line: line, Err: fmt.Errorf("more than the limit of %d requests: use a part of the recording", maxRequests)}
+	}
+	request, field, err := parseRequest(raw)
+	if err != nil {
+		if r.before > 0 {
+			err = fmt.Errorf("%w (request %d of the line)", err, r.before+1)
+		}
+		return &sdk.FieldError{Line: line, Field: field, Err: err}
+	}
+	if request.Seed == nil { // the position in the file determines the seed
+		position := line + r.before*maxRequests
+		if r.isList {
+			position = len(r.all) + 1
+		}
+		request.Seed = new(uint32(rand.New(rand.NewPCG(uint64(position), 0)).Uint64() >> 32))
+	}
+	r.all = append(r.all, request)
+	return nil
+}
+
+// parseRequest parses valid JSON. If it fails, it returns the name of the wrong field.
+func parseRequest(raw json.RawMessage) (r Request, field string, err error) {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(raw, &fields) != nil {
+		return r, "", &value.Error{Value: string(raw), Cause: "is not a request", Want: "one such as " + wantRequest}
+	}
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if err := r.set(name, fields[name]); err != nil {
+			return r, name, err
+		}
+	}
+	return r, "", nil
+}
+
+// set sets a field. null and an empty text leave it empty.
+func (r *Request) set(name string, raw json.RawMessage) error {
+	field, err := value.Word(name, "a field of a request", "seed", "user", "attributes", "at", "calls")
+	switch {
+	case err != nil || string(raw) == "null" || string(raw) == `""`:
+		return err
+	case field == "attributes":
+		r.Attributes, err = parseAttributes(raw)
+		return err
+	case field == "calls":
+		if json.Unmarshal(raw, &r.Calls) != nil || slices.Contains(r.Calls, "") {
+			return &value.Error{Value: string(raw), Cause: "is not a list of services", Want: `one such as ["order", "payment"]`}
+		}
+		return nil
+	}
+	text, err := scalar(raw)
+	switch {
+	case err != nil:
+	case field == "user":
+		r.User = text
+	case field == "at":
+		r.At, err = value.Time(text)
+	default:
+		seed, bad := value.Whole(text)
+		if r.Seed = new(uint32(seed)); bad != nil || seed < 0 || seed > math.MaxUint32 {
+			err = &value.Error{Value: text, Cause: "is not a seed", Want: fmt.Sprint("a whole number from 0 to ", uint32(math.MaxUint32))}
+		}
+	}
+	return err
+}
+
+// parseAttributes parses an object with single values. An attribute with the value null is missing.
+func parseAttributes(raw json.RawMessage) (map[string]string, error) {
+	var values map[string]json.RawMessage
+	if json.Unmarshal(raw, &values) != nil {
+		return nil, &value.Error{Value: string(raw), Cause: "is not an object", Want: `one such as {"user-id": "ann"}`}
+	}
+	all := make(map[string]string, len(values))
+	for name, v := range values {
+		text, err := scalar(v)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		if string(v) != "null" {
+			all[name] = text
+		}
 	}
 	return all, nil
 }
 
-// skipSpace skips white space and a byte order mark. It returns the number of skipped lines.
-func skipSpace(in *bufio.Reader) (lines int) {
-	for {
-		r, _, err := in.ReadRune()
-		switch {
-		case err != nil:
-			return lines // the next read returns the error again
-		case r == '\n':
-			lines++
-		case r != '\ufeff' && !unicode.IsSpace(r):
-			_ = in.UnreadRune() // never fails after ReadRune
-			return lines
-		}
+// scalar returns a string, a number or a boolean as text. A number keeps all its digits.
+func scalar(raw json.RawMessage) (text string, err error) {
+	switch raw[0] {
+	case '{', '[':
+		return "", &value.Error{Value: string(raw), Cause: "is not a single value", Want: "a text or a number"}
+	case '"':
+		err = json.Unmarshal(raw, &text)
+		return text, err
 	}
-}
-
-// readRequest reads the n-th request of a recording.
-func readRequest(dec *json.Decoder, n int) (r Request, err error) {
-	dec.DisallowUnknownFields()
-	if err := dec.Decode(&r); err != nil {
-		return r, fmt.Errorf("%w; want such as {\"seed\": 7, \"user\": \"ann\", \"attributes\": {\"user-id\": \"ann\"}, \"calls\": [\"order\"]}", err)
-	}
-	if r.Seed == nil {
-		seed := uint32(rand.New(rand.NewPCG(uint64(n), 0)).Uint64() >> 32)
-		r.Seed = &seed
-	}
-	return r, nil
-}
-
-// readList reads requests from one JSON list.
-func readList(in io.Reader) (all []Request, err error) {
-	dec := json.NewDecoder(in)
-	if _, err := dec.Token(); err != nil {
-		return nil, err
-	}
-	for dec.More() {
-		if len(all) == maxRequests {
-			return nil, fmt.Errorf("more than %d requests", maxRequests)
-		}
-		r, err := readRequest(dec, len(all)+1)
-		if err != nil {
-			return nil, fmt.Errorf("request %d: %w", len(all)+1, err)
-		}
-		all = append(all, r)
-	}
-	_, err = dec.Token() // the closing bracket
-	return all, err
+	return string(raw), nil
 }
 
 // Generate returns random requests of the given number of users. The same seed gives the same

@@ -2,6 +2,8 @@ package value
 
 import (
 	"math"
+	"regexp"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -68,19 +70,56 @@ func Duration(text string) (time.Duration, error) {
 	return sum, nil
 }
 
-// layouts are the unambiguous formats of a time. Without a zone, the time is in UTC.
-var layouts = []string{
-	time.RFC3339Nano, "2006-1-2T15:4:5.999999999Z07:00", "2006-1-2 15:4:5.999999999Z07:00", "2006-1-2 15:4:5.999999999 Z07:00",
-	"2006-1-2T15:4:5.999999999", "2006-1-2 15:4:5.999999999", "2006-1-2 15:4", "2006-1-2", "2006/1/2", "2006/1/2 15:4", "2006/1/2 15:4:5",
-}
+// layouts are the unambiguous formats of a time. Without a zone, the time is in UTC. Names of zones
+// are ambiguous, so the only ones are UTC and GMT.
+var layouts = func() []string {
+	all := []string{time.RFC3339Nano}
+	for _, local := range []string{
+		"2006-1-2 15:4:5", "2006-1-2T15:4:5", "2006/1/2 15:4:5", "2006-1-2 15:4", "2006-1-2T15:4", "2006/1/2 15:4",
+		"2/Jan/2006:15:4:5", "Mon, 2 Jan 2006 15:4:5", "20060102T150405",
+	} {
+		for _, zone := range []string{"", "Z07:00", " Z07:00", "Z0700", " Z0700", "Z07", " Z07", " UTC", " GMT", " -0700 MST"} {
+			all = append(all, local+zone)
+		}
+	}
+	return append(all, "2006-1-2", "2006/1/2", "2006.1.2", "2006.1.2 15:4:5", "2006年1月2日", "2006年1月2日 15:4", "2006年1月2日 15:4:5",
+		"2006年1月2日15时4分5秒", "20060102", "20060102150405", "2 Jan 2006", "2-Jan-2006", "Jan 2, 2006", "2 January 2006", "January 2, 2006")
+}()
 
-// Time parses a date or a time, as in RFC 3339 or with a space between date and time.
+// dayAndMonth matches dates such as 01/02/2026, in which countries put day and month differently.
+var dayAndMonth = regexp.MustCompile(`^[0-9]{1,2}[-/.][0-9]{1,2}[-/.][0-9]{2,4}($|[ T,])`)
+
+const wantTime = "a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z"
+
+// Time parses a date or a time: as in RFC 3339, as logs, databases and HTTP write it, or as Unix
+// time.
 func Time(text string) (time.Time, error) {
 	typed := strings.TrimSpace(text)
+	if _, err := time.Parse("2006010215", typed); err == nil && strings.HasPrefix(typed, "20") {
+		return time.Time{}, &Error{Value: text, Cause: "can be a day with an hour, or Unix time", Want: wantTime}
+	}
+	if t, ok := unixTime(typed); ok {
+		return t, nil
+	}
 	for _, layout := range layouts {
 		if t, err := time.Parse(layout, typed); err == nil {
 			return t, nil
 		}
 	}
-	return time.Time{}, &Error{Value: text, Cause: "is not a time", Want: "a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z"}
+	if dayAndMonth.MatchString(typed) {
+		return time.Time{}, &Error{Value: text, Cause: "does not begin with the year, so day and month can be mixed up", Want: wantTime}
+	}
+	return time.Time{}, &Error{Value: text, Cause: "is not a time", Want: wantTime}
+}
+
+// unixTime parses seconds, milliseconds, microseconds or nanoseconds since 1970. The number of
+// digits shows the unit for all times from 2001 to 2262.
+func unixTime(text string) (time.Time, bool) {
+	const secondDigits, nanoDigits = 10, 19
+	whole, fraction, _ := strings.Cut(text, ".")
+	if len(whole) < secondDigits || len(whole) > nanoDigits || (len(whole)-secondDigits)%3 != 0 || whole[0] == '0' || strings.Trim(whole+fraction, "0123456789") != "" {
+		return time.Time{}, false
+	}
+	nanos, err := strconv.ParseInt((whole + fraction + "000000000")[:nanoDigits], 10, 64)
+	return time.Unix(0, nanos).UTC(), err == nil
 }

@@ -35,8 +35,8 @@ func TestTime(t *testing.T) {
 	for text, want := range map[string]string{
 		"2027-12-24": "2027-12-24T00:00:00Z", " 2027-12-24 ": "2027-12-24T00:00:00Z", "2027/1/2": "2027-01-02T00:00:00Z", "2027-12-24 08:00": "2027-12-24T08:00:00Z",
 		"2027-12-24T08:00:00+08:00": "2027-12-24T08:00:00+08:00",
-		"24.12.2027":                `"24.12.2027" is not a time: want a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`,
-		"01/02/2027":                `"01/02/2027" is not a time: want a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`,
+		"24.12.2027":                `"24.12.2027" does not begin with the year, so day and month can be mixed up: want a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`,
+		"01/02/2027":                `"01/02/2027" does not begin with the year, so day and month can be mixed up: want a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`,
 	} {
 		check(t, text, want, at)
 	}
