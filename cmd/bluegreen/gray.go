@@ -9,6 +9,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/attributes"
+	"github.com/bluegreen-go/bluegreen/internal/input/ids"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
@@ -64,14 +65,16 @@ func (a *app) listCommand() *cobra.Command {
 		Use: "list", Short: "Manage the lists of ids that gray rules use", Args: only,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	header, expires, column, allowEmpty := condition.Header{}, "", "", false
+	header, expires, selection, allowEmpty := condition.Header{}, "", ids.Selection{}, false
 	put := &cobra.Command{
 		Use: "put LIST FILE", Short: "Publish a list of ids",
 		Long: `Put replaces a list of ids and prints the first ones. The file has one id a line, or
-several with commas, or is a table saved by a spreadsheet (CSV or Unicode text). The ids of
-a table are in the column with a matching name or matching values, or in --column. A # at
-the beginning of a line or after a space begins a comment. Ids with a # and those that a
-spreadsheet has rounded are refused. All processes read the new list by themselves.`,
+several with commas, or is a table: CSV, an Excel workbook (xlsx), or the output of psql or
+mysql. If it is not clear which column has the ids, the error lists the candidates for
+--column. Warnings name skipped rows and ids that do not look like the others; --dry-run
+shows them and publishes nothing. A # at the beginning of a line or after a space begins a
+comment. Ids with a # and those that a spreadsheet has rounded are refused. All processes
+read the new list by themselves.`,
 		Args: args("LIST", "FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if header.Owner == "" {
@@ -84,7 +87,7 @@ spreadsheet has rounded are refused. All processes read the new list by themselv
 				}
 				header.Expires = t
 			}
-			read, err := a.readIDs(args[1], column)
+			read, err := a.readIDs(args[1], selection)
 			if err != nil {
 				return err
 			}
@@ -105,7 +108,7 @@ spreadsheet has rounded are refused. All processes read the new list by themselv
 	}
 	put.Flags().StringVar(&header.Owner, "owner", "", "person or team responsible for the list")
 	put.Flags().StringVar(&expires, "expires", "", "expiry: 2026-12-24, or a time as in RFC 3339; empty: never")
-	put.Flags().StringVar(&column, "column", "", "column of a table with the ids: its name, its number, or all for every cell")
+	selectionFlags(put.Flags(), &selection)
 	put.Flags().BoolVar(&allowEmpty, "allow-empty", false, "allow an empty file to replace a list that has ids")
 	var has string
 	get := &cobra.Command{

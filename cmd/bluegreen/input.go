@@ -163,16 +163,19 @@ func (a *app) readText(name string) (string, error) {
 }
 
 // readIDs reads a list of IDs and prints a summary.
-func (a *app) readIDs(name, column string) (*ids.List, error) {
+func (a *app) readIDs(name string, in ids.Selection) (*ids.List, error) {
 	raw, err := text.Raw(name)
 	if err != nil {
 		return nil, err
 	}
-	l, err := ids.Read(raw, column)
+	l, err := ids.Read(raw, in)
 	if err != nil {
 		return nil, usageError{fmt.Errorf("%s: %w", name, err)}
 	}
 	from := name
+	if l.Sheet != "" {
+		from += ", sheet " + l.Sheet
+	}
 	if l.Column != "" {
 		from += ", column " + l.Column
 	}
@@ -183,7 +186,16 @@ func (a *app) readIDs(name, column string) (*ids.List, error) {
 		from += fmt.Sprintf(", without its first line %q", l.Header)
 	}
 	fmt.Fprintf(a.streams.Err, "%s: %s\n", from, firstOf(l.IDs))
+	for _, warning := range l.Warnings {
+		fmt.Fprintf(a.streams.Err, "warning: %s: %s\n", name, warning)
+	}
 	return l, nil
+}
+
+// selectionFlags adds the flags that say where the IDs are in a file.
+func selectionFlags(f *pflag.FlagSet, in *ids.Selection) {
+	f.StringVar(&in.Column, "column", "", "column of a table with the ids: its name, its number, or all for every cell")
+	f.StringVar(&in.Sheet, "sheet", "", "sheet of an Excel workbook with the ids")
 }
 
 // shownIDs is the number of IDs in the summary.

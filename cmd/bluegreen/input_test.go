@@ -81,6 +81,7 @@ func TestListPut(t *testing.T) {
 		good[name] = file(t, name, text)
 	}
 	empty, rounded, tables := file(t, "empty", ""), file(t, "rounded", "6.22202E+18\n"), file(t, "orders", "user_id,order_id\n10086,7\n")
+	mixed := file(t, "mixed", "10086\nann\n10010\n")
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		for name, path := range good {
 			d.fails("list put friends "+path+" --owner sales", exitOK, "1 ids: 10086")
@@ -90,7 +91,8 @@ func TestListPut(t *testing.T) {
 		}
 		d.fails("list put friends "+empty+" --owner sales", exitUsage, "has no ids, and list friends has 1: --allow-empty")
 		d.fails("list put friends "+rounded+" --owner sales", exitUsage, `line 1: "6.22202E+18" is an id that a spreadsheet has rounded`)
-		d.fails("list put friends "+tables+" --owner sales", exitUsage, "the columns user_id, order_id", "--column user_id")
+		d.fails("list put friends "+tables+" --owner sales", exitUsage, `--column user_id for "10086"`, `--column order_id for "7"`)
+		d.fails("list put friends "+mixed+" --owner sales", exitOK, "3 ids", "warning: "+mixed+`: taken as ids, but unlike the others, which are numbers: line 2 "ann"`)
 		d.must("list put friends " + tables + " --owner sales --column order_id")
 		if got := d.must("list get friends --has 7"); got != "true\n" {
 			t.Error("--column: 7 is not in the list")
@@ -131,6 +133,8 @@ func TestLintKnowsFiles(t *testing.T) {
 			{"apiVersion: bluegreen/v1\nchannel: shop\nrevision: 7\nstate: idle\nservices: [cart]\nshare: {blue: 1, green:99}\n", exitLint, []string{": a channel's document\n", "a blank is missing after the colon: write green: 99"}},
 			{token.String() + "\n", exitOK, []string{": tokens of the panel\n"}},
 			{"user_id,name\n10086,Ann\n", exitOK, []string{": a list of ids\n"}},
+			{"No.,name\n1,acme\n2,globex\n", exitLint, []string{": a list of ids\n", `--column name for "acme", "globex"`}},
+			{"[10086, 10010, \"ann\"]\n", exitOK, []string{": a list of ids\n", `notice: `, `line 1 "ann"`}},
 			{`{"resourceSpans": []}` + "\n", exitOK, []string{": recorded traces\n"}},
 			{`{"seed": 1}` + "\n" + `{"sed": 2}` + "\n", exitLint, []string{": recorded requests\n", "line 2: "}},
 			{"colour: blue\n", exitLint, []string{"none of the files that bluegreen reads"}},

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"strings"
 	"time"
 
@@ -47,7 +49,7 @@ var (
 	tokenFile   = fileKind{name: "tokens of the panel", lint: parsed(func(t string) error { _, err := web.ParseTokens(t); return err })}
 	traceFile   = fileKind{name: "recorded traces", lint: parsed(func(t string) error { return crossings.Read(strings.NewReader(t), func(crossings.Span) {}) })}
 	trafficFile = fileKind{name: "recorded requests", lint: parsed(func(t string) error { _, err := foresight.ReadTraffic(strings.NewReader(t)); return err })}
-	idFile      = fileKind{name: "a list of ids", lint: parsed(func(t string) error { _, err := ids.Read([]byte(t), ""); return err })}
+	idFile      = fileKind{name: "a list of ids", lint: lintIDs}
 )
 
 // errNoKind reports that the file is of an unknown kind.
@@ -71,7 +73,7 @@ func kindOf(content string) (*fileKind, error) {
 	}
 	top, problem := fields.Tree(content)
 	if problem != nil {
-		if _, err := ids.Read([]byte(content), ""); err == nil && !strings.Contains(content, ": ") {
+		if isList(content) {
 			return &idFile, nil
 		}
 		return nil, problem
@@ -89,11 +91,20 @@ func kindOf(content string) (*fileKind, error) {
 			best, most = &yamlKinds[i], n
 		}
 	}
-	if best == nil {
-		return nil, errNoKind
+	switch {
+	case best != nil:
+		return best, nil
+	case isList(content):
+		return &idFile, nil
 	}
-	return best, nil
+	return nil, errNoKind
 }
+
+// yamlKey matches a line that begins with the key of a YAML mapping or of a JSON object.
+var yamlKey = regexp.MustCompile(`(?m)^[ \t{\[-]*"?[A-Za-z]+"?[:：]( |\r?$|[\[{"])`)
+
+// isList reports whether a file that is no known document can be a list of IDs.
+func isList(content string) bool { return !yamlKey.MatchString(content) }
 
 // jsonKind detects the kind of a JSON file by its first object. It returns nil if the fields must
 // decide, as in YAML.
@@ -117,7 +128,7 @@ func jsonKind(content string) *fileKind {
 	switch {
 	case has("resourceSpans", "batches", "trace", "data", "resourceLogs", "resourceMetrics", "localEndpoint"):
 		return &traceFile
-	case has("seed", "calls", "user") && !has("apiVersion"):
+	case (has("seed", "calls", "user", "at") || bytes.HasPrefix(first["attributes"], []byte("{"))) && !has("apiVersion"):
 		return &trafficFile
 	}
 	return nil
@@ -125,14 +136,18 @@ func jsonKind(content string) *fileKind {
 
 // lintFile checks a file and returns its detected kind.
 func lintFile(name string) (kind string, found []store.Finding, err error) {
-	content, err := text.File(name)
-	_, strange := errors.AsType[*text.EncodingError](err)
-	_, binary := errors.AsType[*text.BinaryError](err)
-	if strange || binary {
-		return "", []store.Finding{{Severity: store.Problem, Where: name, Text: strings.TrimPrefix(err.Error(), name+": ")}}, nil
-	}
+	raw, err := text.Raw(name)
 	if err != nil {
 		return "", nil, err
+	}
+	content, err := text.Decode(raw)
+	guess, isGuessed := errors.AsType[*text.EncodingError](err)
+	if text.IsWorkbook(raw) || isGuessed && guess.Guess != "" && isList(guess.Guess) { // only IDs are read from such files
+		found, err = lintIDs(name, string(raw))
+		return idFile.name, found, err
+	}
+	if err != nil {
+		return "", []store.Finding{{Severity: store.Problem, Where: name, Text: err.Error()}}, nil
 	}
 	k, err := kindOf(content)
 	if err != nil {
@@ -155,6 +170,17 @@ func parsed(parse func(string) error) func(name, content string) ([]store.Findin
 		}
 		return found, nil
 	}
+}
+
+func lintIDs(name, content string) (found []store.Finding, _ error) {
+	l, err := ids.Read([]byte(content), ids.Selection{})
+	if err != nil {
+		return []store.Finding{{Severity: store.Problem, Where: name, Text: err.Error()}}, nil //nolint:nilerr // the error is the finding
+	}
+	for _, warning := range l.Warnings {
+		found = append(found, store.Finding{Severity: store.Notice, Where: name, Text: warning})
+	}
+	return found, nil
 }
 
 // lintGray also accepts the gray rules of lines of version sets, which differ only in the result of

@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/input/ids"
 	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -28,6 +29,7 @@ type simulation struct {
 	at              string
 	requests, users int
 	seed            uint64
+	selection       ids.Selection // in the files of lists
 }
 
 // maxRequests limits the number of generated requests.
@@ -45,7 +47,8 @@ Requests are generated; the same --seed generates the same ones. Or they come fr
 with one JSON object a line (--traffic, - for standard input):
   {"seed": 7, "user": "ann", "attributes": {"user-id": "ann"}, "calls": ["order", "payment"]}
 A line may have a start time ("at": "2026-12-24T08:00:00Z"), for rules that depend on the
-time; other requests start at --at.
+time; other requests start at --at. Times may also be written as in logs, or as Unix time.
+A time without a zone is in UTC.
 
 The command reads the channel, and the lists of ids that its rules use, from Nacos. --list
 replaces a list by a file. With --services it does not need Nacos.`,
@@ -97,6 +100,7 @@ replaces a list by a file. With --services it does not need Nacos.`,
 	f.StringVar(&q.key, "key", "", "with --services: key attribute of the channel")
 	f.StringVar(&q.at, "at", "", "start time of requests that have none, as in RFC 3339 (default now)")
 	f.StringArrayVar(&q.lists, "list", nil, "replace a list of ids by a file: name=file; repeatable")
+	selectionFlags(f, &q.selection)
 	f.IntVar(&q.requests, "requests", 10_000, "number of generated requests")
 	f.IntVar(&q.users, "users", 1_000, "number of generated users")
 	f.Uint64Var(&q.seed, "seed", 1, "seed of the generated requests")
@@ -116,7 +120,7 @@ func (a *app) setting(q simulation) (s foresight.Setting, err error) {
 		if !ok {
 			return s, usagef("--list %q: want name=file", item)
 		}
-		read, err := a.readIDs(file, "")
+		read, err := a.readIDs(file, q.selection)
 		if err != nil {
 			return s, err
 		}

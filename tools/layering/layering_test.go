@@ -199,6 +199,11 @@ var rules = []rule{
 		breaks: pkg{path: "/internal/input/fields", deps: []string{"/sdk"}},
 	},
 	{
+		name: "only the command reads workbooks", from: append([]string{"/devstack"}, product...), never: []string{"github.com/xuri/excelize"},
+		why:    "no service reads a spreadsheet",
+		breaks: pkg{path: "/control/web", deps: []string{"/internal/input/ids", "github.com/xuri/excelize/v2"}},
+	},
+	{
 		name: "control links no dubbo-go and no RocketMQ", from: []string{"/control"}, never: slices.Concat(dubbo, rocketmq),
 		why:    "the command starts in milliseconds",
 		breaks: pkg{path: "/control/store", deps: []string{"github.com/apache/rocketmq-client-go/v2"}},

@@ -17,6 +17,8 @@ import (
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
+const unclear = "error: it is not clear which column has the ids; add one of these flags:"
+
 func TestRead(t *testing.T) {
 	for _, tt := range []struct{ name, text, column, want string }{
 		{"one a line", "10086\n10010\n", "", "10086 10010"},
@@ -51,12 +53,12 @@ func TestRead(t *testing.T) {
 		{"the named column", "id,phone\n1,13800138000\n2,13900139000\n", "phone", "13800138000 13900139000"},
 		{"the numbered column", "1,13800138000\n2,13900139000\n", "2", "13800138000 13900139000"},
 		{"nothing", "\n\n# nobody\n", "", ""},
-		{"two columns of ids", "user_id,order_id\n1,2\n3,4\n", "", "error: the file has the columns user_id, order_id, and more than one or none has ids: name it, as in --column user_id, or say --column all for every cell"},
-		{"two columns of numbers", "1,13800138000\n2,13900139000\n", "", "error: the file has the columns 1, 2, and more than one or none has ids: name it, as in --column 1, or say --column all for every cell"},
+		{"two columns of ids", "user_id,order_id\n1,2\n3,4\n", "", unclear + "\n  --column user_id for \"1\", \"3\"\n  --column order_id for \"2\", \"4\"\n  --column all for every cell"},
+		{"two columns of numbers", "1,13800138000\n2,13900139000\n", "", unclear + "\n  --column 1 for \"1\", \"2\"\n  --column 2 for \"13800138000\""},
 		{"a title", "Report of May,,\n\nuser_id,name,city\n1,Ann,Rome\n2,Bob,Rome\n", "", "1 2"},
 		{"a separator for Excel", "sep=;\nuser_id;name\n1;Ann, the boss\n", "", "1"},
 		{"a header only", "user_id,name\n", "", ""},
-		{"a table in another form", "===\nid,name,city\n1,Ann,Rome\n===\n", "", "error: the file has the columns 1, 2, 3"},
+		{"a table between rulers", "===\nid,name,city\n1,Ann,Rome\n===\n", "", "1"},
 		{"decimals", "id\n10086.0\n", "", `error: line 2: "10086.0" is an id that was saved as a decimal number: want 10086`},
 		{"an old Mac", "10086\r10010\r", "", "10086 10010"},
 		{"every cell", "ann,bob\ncarl,dora\n", "all", "ann bob carl dora"},
@@ -64,9 +66,9 @@ func TestRead(t *testing.T) {
 		{"rounded", "10086\n6.22202E+18\n", "", `error: line 2: "6.22202E+18" is an id that a spreadsheet has rounded`},
 		{"rounded to zeros", "6222021234567890000\n6222021234567810000\n", "", `error: "6222021234567890000" is an id that a spreadsheet has rounded, like all long ones`},
 		{"long", "6222021234567890000\n6222021234567890123\n", "", "6222021234567890000 6222021234567890123"},
-		{"a workbook", "PK\x03\x04....xl/workbook.xml", "", "error: is an Excel workbook (xlsx), not text: in Excel, choose Save As and CSV UTF-8"},
+		{"a damaged workbook", "PK\x03\x04....xl/workbook.xml", "", "error: the workbook cannot be read"},
 	} {
-		l, err := Read([]byte(tt.text), tt.column)
+		l, err := Read([]byte(tt.text), Selection{Column: tt.column})
 		got := ""
 		if err != nil {
 			got = "error: " + err.Error()
@@ -90,12 +92,12 @@ func TestEncodings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if l, err := Read([]byte(raw), ""); err != nil || !slices.Equal(l.IDs, []string{"10086", "10010"}) || l.Column != "用户编号" {
+		if l, err := Read([]byte(raw), Selection{}); err != nil || !slices.Equal(l.IDs, []string{"10086", "10010"}) || l.Column != "用户编号" {
 			t.Errorf("%s: got %+v, %v", name, l, err)
 		}
 	}
 	raw, _ := simplifiedchinese.GBK.NewEncoder().String("张三\n李四\n")
-	if _, err := Read([]byte(raw), ""); err == nil || !strings.Contains(err.Error(), `line 1 is not UTF-8 but seems to be GBK ("张三"): save the file as UTF-8`) {
+	if _, err := Read([]byte(raw), Selection{}); err == nil || !strings.Contains(err.Error(), `line 1 is not UTF-8 but seems to be GBK ("张三"): save the file as UTF-8`) {
 		t.Errorf("ids in GBK: got %v, want the encoding", err)
 	}
 }
@@ -106,7 +108,7 @@ func TestReadsWrittenForms(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		id := rapid.StringMatching(`[a-z]{0,3}[0-9]{1,12}(@[a-z]{1,5})?`).Filter(func(s string) bool { return !rounded.MatchString(s) })
 		want := rapid.SliceOfN(id, 2, 20).Draw(t, "ids")
-		if got, err := Read([]byte((&List{IDs: want}).Text()), ""); err != nil || !slices.Equal(got.IDs, want) {
+		if got, err := Read([]byte((&List{IDs: want}).Text()), Selection{}); err != nil || !slices.Equal(got.IDs, want) {
 			t.Fatalf("lines: got %+v, %v, want %q", got, err, want)
 		}
 		var b strings.Builder
@@ -128,14 +130,14 @@ func TestReadsWrittenForms(t *testing.T) {
 			write(id, rapid.SampledFrom([]string{"Ann", "Smith, Bob", `the "boss"`, "", "Flat 2\n# 3", "张三"}).Draw(t, "name"))
 		}
 		out.Flush()
-		if got, err := Read([]byte(b.String()), ""); err != nil || !slices.Equal(got.IDs, want) {
+		if got, err := Read([]byte(b.String()), Selection{}); err != nil || !slices.Equal(got.IDs, want) {
 			t.Fatalf("%s\ngot %+v, %v, want %q", b.String(), got, err, want)
 		}
 	})
 }
 
 func TestCodeFence(t *testing.T) {
-	if l, err := Read([]byte("```\n10086\n```\n"), ""); err == nil || !strings.Contains(err.Error(), "code fence") {
+	if l, err := Read([]byte("```\n10086\n```\n"), Selection{}); err == nil || !strings.Contains(err.Error(), "code fence") {
 		t.Errorf("got %+v, %v", l, err)
 	}
 }

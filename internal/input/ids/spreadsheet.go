@@ -16,8 +16,19 @@ var withPoint = regexp.MustCompile(`^[0-9]{3,}\.0$`)
 
 var rounded = regexp.MustCompile(`^[0-9](\.[0-9]+)?[eE]\+?[0-9]+$`)
 
+var (
+	// grouped matches numbers that a spreadsheet shows with groups of three digits.
+	grouped = regexp.MustCompile(`^[0-9]{1,3}([,'’\x{a0}\x{202f}][0-9]{3})+$`)
+	// groupedPhone matches Chinese mobile numbers as phones show them.
+	groupedPhone = regexp.MustCompile(`^1[0-9]{2} [0-9]{4} [0-9]{4}$`)
+)
+
+// check returns an error if a program has changed an ID, or if a list cannot contain it.
 func check(id string) error {
 	switch {
+	case isNumber(id):
+	case grouped.MatchString(id), groupedPhone.MatchString(id):
+		return &value.Error{Value: id, Cause: "is a number with its digits in groups", Want: "only the digits, as requests send them"}
 	case withPoint.MatchString(id):
 		return &value.Error{Value: id, Cause: "is an id that was saved as a decimal number", Want: id[:len(id)-2] + ": " + asText}
 	case rounded.MatchString(id):
@@ -26,6 +37,8 @@ func check(id string) error {
 		return &value.Error{Value: id, Cause: "has a #, which no list can hold", Want: "an id without it, or a space before a comment"}
 	case strings.ContainsAny(id, "\r\n"):
 		return &value.Error{Value: id, Cause: "has a line feed", Want: "a closing quote on each line"}
+	case strings.ContainsAny(id, "\"{}") || strings.Trim(id, "'`“”‘’[]") != id:
+		return &value.Error{Value: id, Cause: "has a quote or a bracket that is not around the whole id", Want: "one id a line, or a table"}
 	}
 	return nil
 }
@@ -38,7 +51,7 @@ const kept = 15
 func zeros(all []string) error {
 	lost, first := 0, ""
 	for _, id := range all {
-		if len(id) <= kept || !numeric.MatchString(id) {
+		if len(id) <= kept || !isNumber(id) {
 			continue
 		}
 		if strings.Trim(id[kept:], "0") != "" {

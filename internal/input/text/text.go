@@ -48,7 +48,7 @@ var kinds = []struct {
 	magic string
 	is    BinaryError
 }{
-	{"\xd0\xcf\x11\xe0", BinaryError{"an Excel workbook (xls)", saveCSV}},
+	{"\xd0\xcf\x11\xe0", BinaryError{"an Excel workbook (xls, or one with a password)", saveCSV}},
 	{"\x1f\x8b", BinaryError{"compressed by gzip", "decompress it first, such as by gunzip"}},
 	{"\x28\xb5\x2f\xfd", BinaryError{"compressed by zstd", "decompress it first, such as by zstd -d"}},
 	{"%PDF", BinaryError{"a PDF", "copy its text into a file"}},
@@ -56,11 +56,18 @@ var kinds = []struct {
 
 const saveCSV = "in Excel, choose Save As and CSV UTF-8"
 
+const zipMagic = "PK\x03\x04"
+
+// IsWorkbook reports whether a file is an Excel workbook in the format xlsx.
+func IsWorkbook(raw []byte) bool {
+	return bytes.HasPrefix(raw, []byte(zipMagic)) && bytes.Contains(raw, []byte("xl/"))
+}
+
 func binaryKind(raw []byte) *BinaryError {
-	if bytes.HasPrefix(raw, []byte("PK\x03\x04")) {
-		if bytes.Contains(raw, []byte("xl/")) {
-			return &BinaryError{"an Excel workbook (xlsx)", saveCSV}
-		}
+	if IsWorkbook(raw) {
+		return &BinaryError{"an Excel workbook (xlsx)", saveCSV}
+	}
+	if bytes.HasPrefix(raw, []byte(zipMagic)) {
 		return &BinaryError{"a zip archive", "unpack it first"}
 	}
 	for i := range kinds {

@@ -39,7 +39,7 @@ func TestDecode(t *testing.T) {
 		{"GBK", encoded(simplifiedchinese.GBK.NewEncoder().String("a: b\nfirst: blue # 先发布蓝\n")), `error: line 2 is not UTF-8 but seems to be GBK ("first: blue # 先发布蓝"): save the file as UTF-8`},
 		{"Windows-1252", encoded(charmap.Windows1252.NewEncoder().String("note: é\n")), "error: line 1 is not UTF-8, and its encoding is unknown: save the file as UTF-8"},
 		{"gzip", "\x1f\x8b\x08\x00", "error: is compressed by gzip, not text: decompress it first, such as by gunzip"},
-		{"a workbook", "\xd0\xcf\x11\xe0\xa1", "error: is an Excel workbook (xls), not text: " + saveCSV},
+		{"a workbook", "\xd0\xcf\x11\xe0\xa1", "error: is an Excel workbook (xls, or one with a password), not text: " + saveCSV},
 		{"binary", "ab\x00\x01\x02cd", "error: is binary, not text: want a text file"},
 	} {
 		got, err := Decode([]byte(tt.raw))
