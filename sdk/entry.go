@@ -218,6 +218,14 @@ func (c *Channel) knows(attribute string) bool {
 // joined.
 func (c *Channel) Review(now time.Time) error {
 	var v validator
+	rules := make([][]Condition, len(c.Entry))
+	for i := range c.Entry {
+		rules[i] = c.Entry[i].When
+	}
+	shadows := condition.Shadows(rules, func(earlier, later int) bool { // the earlier rule must last as long
+		first, second := c.Entry[earlier].Expires, c.Entry[later].Expires
+		return first.IsZero() || !second.IsZero() && !second.After(first)
+	})
 	for i := range c.Entry {
 		e, field := &c.Entry[i], fmt.Sprintf("entry[%d]", i)
 		if why := condition.Never(e.When); why != "" {
@@ -230,11 +238,8 @@ func (c *Channel) Review(now time.Time) error {
 				v.check(err == nil, field+".when", "%v", err)
 			}
 		})
-		for _, before := range c.Entry[:i] {
-			if (before.Expires.IsZero() || !e.Expires.IsZero() && !e.Expires.After(before.Expires)) && condition.Implies(e.When, before.When) {
-				v.check(false, field+".when", "%s is never reached: %s, before it, takes all of its requests", e.Name, before.Name)
-				break
-			}
+		if before := shadows[i]; before >= 0 {
+			v.check(false, field+".when", "%s is never reached: %s, before it, takes all of its requests", e.Name, c.Entry[before].Name)
 		}
 	}
 	return errors.Join(v.errs...)

@@ -11,59 +11,75 @@ import (
 // Implies reports whether every request that matches all of these conditions also matches all of
 // the others. It handles the common cases and returns false if it cannot decide.
 func Implies(these, others []Condition) bool {
-	return implies(&Condition{All: these}, &Condition{All: others})
+	return prover{}.implies(&Condition{All: these}, &Condition{All: others})
 }
 
-func implies(b, a *Condition) bool {
-	every := func(kids []Condition, f func(*Condition) bool) bool {
-		return !slices.ContainsFunc(kids, func(k Condition) bool { return !f(&k) })
+// prover compares conditions. It contains the compiled form of each condition that it has seen.
+type prover map[*Condition]leaf
+
+// leaf returns the compiled condition; nil if it is invalid or does not check a value.
+func (p prover) leaf(c *Condition) leaf {
+	l, known := p[c]
+	if !known {
+		var err error
+		if l, err = (&Compiler{}).leaf(c); err != nil {
+			l = nil
+		}
+		p[c] = l
 	}
-	some := func(kids []Condition, f func(*Condition) bool) bool {
-		return slices.ContainsFunc(kids, func(k Condition) bool { return f(&k) })
+	return l
+}
+
+// some reports whether f is true for at least one of the conditions.
+func some(all []Condition, f func(*Condition) bool) bool {
+	for i := range all {
+		if f(&all[i]) {
+			return true
+		}
 	}
+	return false
+}
+
+func (p prover) implies(b, a *Condition) bool {
 	switch {
 	case len(a.All) > 0:
-		return every(a.All, func(k *Condition) bool { return implies(b, k) })
+		return !some(a.All, func(k *Condition) bool { return !p.implies(b, k) })
 	case len(b.Any) > 0:
-		return every(b.Any, func(k *Condition) bool { return implies(k, a) })
+		return !some(b.Any, func(k *Condition) bool { return !p.implies(k, a) })
 	case len(b.All) > 0:
-		return some(b.All, func(k *Condition) bool { return implies(k, a) })
+		return some(b.All, func(k *Condition) bool { return p.implies(k, a) })
 	case len(a.Any) > 0:
-		return some(a.Any, func(k *Condition) bool { return implies(b, k) })
+		return some(a.Any, func(k *Condition) bool { return p.implies(b, k) })
 	case a.Chance == 100:
 		return true
 	case b.Not != nil && a.Not != nil:
-		return implies(a.Not, b.Not) && sameAttributes(a.Not, b.Not)
+		return p.implies(a.Not, b.Not) && sameAttributes(a.Not, b.Not)
 	case a.Attribute == "" || a.Attribute != b.Attribute:
 		return a.Time != nil && reflect.DeepEqual(a.Time, b.Time)
 	}
-	return impliesValue(b, a)
+	return p.impliesValue(b, a)
 }
 
 func sameAttributes(a, b *Condition) bool { return a.Attribute != "" && a.Attribute == b.Attribute }
 
 // impliesValue compares two conditions on the same attribute.
-func impliesValue(b, a *Condition) bool {
+func (p prover) impliesValue(b, a *Condition) bool {
 	switch {
 	case a.Percent != 0: // each rule uses its own salt
-		return a.Percent == 100 && !matchesEmpty(b)
+		return a.Percent == 100 && !p.matchesEmpty(b)
 	case a.List != "":
 		return a.List == b.List
 	case len(b.In) > 0:
-		yes, ok := count(a, b.In)
+		yes, ok := p.count(a, b.In)
 		return ok && yes == len(b.In)
 	case a.Prefix != "" && b.Prefix != "":
 		return strings.HasPrefix(b.Prefix, a.Prefix)
 	case a.Thousandths != 0:
 		return b.Thousandths != 0 && b.Thousandths <= a.Thousandths
 	case a.Number != nil && b.Number != nil:
-		x, errX := newNumber(a.Number)
-		y, errY := newNumber(b.Number)
-		if errX != nil || errY != nil {
-			return false
-		}
-		outer, inner := x.(number), y.(number)
-		return outer.from <= inner.from && inner.below <= outer.below
+		outer, okOuter := p.leaf(a).(number)
+		inner, okInner := p.leaf(b).(number)
+		return okOuter && okInner && outer.from <= inner.from && inner.below <= outer.below
 	case len(a.Network) > 0 && len(b.Network) > 0:
 		return !slices.ContainsFunc(b.Network, func(inner string) bool {
 			return !slices.ContainsFunc(a.Network, func(outer string) bool { return inNetwork(inner, outer) })
@@ -73,11 +89,11 @@ func impliesValue(b, a *Condition) bool {
 }
 
 // matchesEmpty reports whether an empty value can match a condition on one attribute.
-func matchesEmpty(c *Condition) bool {
+func (p prover) matchesEmpty(c *Condition) bool {
 	if c.List != "" || c.Percent != 0 {
 		return false
 	}
-	yes, ok := count(c, []string{""})
+	yes, ok := p.count(c, []string{""})
 	return !ok || yes > 0
 }
 
@@ -89,9 +105,9 @@ func inNetwork(inner, outer string) bool {
 
 // count returns how many of the values match the condition; ok is false if this cannot be
 // decided.
-func count(c *Condition, values []string) (yes int, ok bool) {
-	l, err := (&Compiler{}).leaf(c)
-	if err != nil || l == nil || c.List != "" || c.Percent != 0 {
+func (p prover) count(c *Condition, values []string) (yes int, ok bool) {
+	l := p.leaf(c)
+	if l == nil || c.List != "" || c.Percent != 0 {
 		return 0, false
 	}
 	for _, v := range values {
@@ -105,13 +121,13 @@ func count(c *Condition, values []string) (yes int, ok bool) {
 // Never returns the reason why no request can match all of these conditions. It returns "" if a
 // request may match, or if Never cannot decide.
 func Never(when []Condition) string {
-	var flat []*Condition
+	p, flat := prover{}, []*Condition(nil)
 	for i := range when {
 		flat = conjuncts(&when[i], flat)
 	}
 	for i, a := range flat {
 		for _, b := range flat[i+1:] {
-			if excludes(a, b) || excludes(b, a) {
+			if p.excludes(a, b) || p.excludes(b, a) {
 				return fmt.Sprintf("%q and %q never hold together", a, b)
 			}
 		}
@@ -134,23 +150,23 @@ func conjuncts(c *Condition, into []*Condition) []*Condition {
 }
 
 // excludes reports whether a never matches a request that matches b.
-func excludes(a, b *Condition) bool {
+func (p prover) excludes(a, b *Condition) bool {
 	if a.Not != nil {
-		return implies(b, a.Not)
+		return p.implies(b, a.Not)
 	}
 	if a.Attribute == "" || a.Attribute != b.Attribute {
 		return false
 	}
 	switch {
 	case len(b.In) > 0:
-		yes, ok := count(a, b.In)
+		yes, ok := p.count(a, b.In)
 		return ok && yes == 0
 	case a.Prefix != "" && b.Prefix != "":
 		return !strings.HasPrefix(a.Prefix, b.Prefix) && !strings.HasPrefix(b.Prefix, a.Prefix)
 	case a.Number != nil && b.Number != nil:
-		x, errX := newNumber(a.Number)
-		y, errY := newNumber(b.Number)
-		return errX == nil && errY == nil && (x.(number).below <= y.(number).from || y.(number).below <= x.(number).from)
+		x, okX := p.leaf(a).(number)
+		y, okY := p.leaf(b).(number)
+		return okX && okY && (x.below <= y.from || y.below <= x.from)
 	}
 	return false
 }
