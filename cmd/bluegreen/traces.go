@@ -68,7 +68,7 @@ Other reasons:
 	}
 	f := cmd.Flags()
 	f.StringSliceVar(&t.allow, "allow", words(crossings.Allowed()), "allowed reasons; "+allowNothing+": no crossing is allowed")
-	f.IntVar(&t.window, "window", crossings.DefaultWindow, "most spans in memory while more spans of their traces may follow")
+	f.IntVar(&t.window, "window", crossings.DefaultWindow, "most spans in memory while more spans of their traces may follow; one trace may take half")
 	f.IntVar(&t.list, "list", 20, "number of crossings to print with their path")
 	return cmd
 }
@@ -177,7 +177,7 @@ func (r interruptible) Read(p []byte) (int, error) {
 func (a *app) showTraces(t *traceCheck) {
 	a.printf("%d spans, %d traces, %d of them with decisions\n", t.Spans, t.Traces, t.Marked)
 	if t.Split > 0 {
-		a.printf("%d traces went on after they were judged: a larger --window sees them whole\n", t.Split)
+		a.printf("%d times, a trace was checked before all its spans were read; --window %d checks all traces whole\n", t.Split, 2*t.Spans)
 	}
 	if len(t.Counts) == 0 {
 		a.printf("no crossings\n")

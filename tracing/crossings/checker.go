@@ -34,7 +34,7 @@ const DefaultWindow = 500_000
 
 // WithWindow sets the maximum number of spans that the checker keeps while it waits for more
 // spans of their traces. Beyond it, the traces that have waited longest for a new span are
-// checked first.
+// checked first. A trace with more spans than half of the window is checked in parts.
 func WithWindow(spans int) Option { return optionFunc(func(c *Checker) { c.window = max(1, spans) }) }
 
 // WithFound sets a function that is called for each crossing when its trace is checked.
@@ -88,9 +88,6 @@ func New(opts ...Option) *Checker {
 	return c
 }
 
-// maxTrace is the maximum number of spans of a trace that are checked together.
-const maxTrace = 10_000
-
 // Add adds a span that arrived at the given time. Only [Checker.Settle] uses the time.
 func (c *Checker) Add(s Span, at time.Time) {
 	c.summary.Spans++
@@ -104,9 +101,10 @@ func (c *Checker) Add(s Span, at time.Time) {
 	}
 	h, _ := e.Value.(*pendingTrace)
 	h.last = at
+	s = s.short()
 	h.nodes = append(h.nodes, newNode(&s))
 	c.kept++
-	if len(h.nodes) >= maxTrace {
+	if len(h.nodes) > c.window/2 { // an endless trace must leave room for the others
 		c.checkTrace(e)
 	}
 	for c.kept > c.window {
@@ -133,14 +131,13 @@ func (c *Checker) checkTrace(e *list.Element) {
 	c.gone[0][h.id] = struct{}{}
 	c.kept -= len(h.nodes)
 	c.summary.Traces++
-	found, marked := findCrossings(h.id, h.nodes)
-	if marked {
-		c.summary.Marked++
-	}
-	for _, x := range found {
+	marked := findCrossings(h.id, h.nodes, func(x Crossing) {
 		x.Allowed = slices.Contains(c.allow, x.Reason)
 		c.count(Count{Channel: x.Channel, Reason: x.Reason, Allowed: x.Allowed})
 		c.found(x)
+	})
+	if marked {
+		c.summary.Marked++
 	}
 }
 

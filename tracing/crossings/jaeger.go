@@ -8,14 +8,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// jaegerTrace contains the required fields of a trace in the JSON of Jaeger's API.
-type jaegerTrace struct {
-	Spans     []jaegerSpan `json:"spans"`
-	Processes map[string]struct {
-		Service string `json:"serviceName"`
-	} `json:"processes"`
-}
-
 type jaegerSpan struct {
 	TraceID    string `json:"traceID"`
 	SpanID     string `json:"spanID"`
@@ -43,20 +35,44 @@ func (t *jaegerTag) text() (text string) {
 	return text
 }
 
-func (t *jaegerTrace) spans(each func(Span)) error {
-	for i := range t.Spans {
-		s, err := t.Spans[i].span()
-		if err != nil {
-			return err
+// jaegerTrace reads a trace in the JSON of Jaeger's API. The names of the services follow the spans.
+func (d *decoder) jaegerTrace() error {
+	d.found = true
+	var spans []Span // with the ID of the process as Service
+	var processes map[string]struct {
+		Service string `json:"serviceName"`
+	}
+	err := d.fields(func(name string) error {
+		switch name {
+		case "processes":
+			return d.in.Decode(&processes)
+		case "spans":
+			return d.in.List(func() error {
+				var from jaegerSpan
+				if err := d.in.Decode(&from); err != nil {
+					return err
+				}
+				s, err := from.span()
+				if spans = append(spans, s.short()); len(spans) > maxUnnamed {
+					return errUnnamed
+				}
+				return err
+			})
 		}
-		s.Service = t.Processes[t.Spans[i].Process].Service
-		each(s)
+		return d.in.Skip()
+	})
+	if err != nil {
+		return err
+	}
+	for _, s := range spans {
+		s.Service = processes[s.Service].Service
+		d.each(s)
 	}
 	return nil
 }
 
 func (from *jaegerSpan) span() (Span, error) {
-	s, parent := Span{Name: from.Name}, from.Parent
+	s, parent := Span{Service: from.Process, Name: from.Name}, from.Parent
 	for _, r := range from.References {
 		if r.Type == "CHILD_OF" || r.Type == "FOLLOWS_FROM" && parent == "" {
 			parent = r.SpanID

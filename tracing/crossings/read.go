@@ -11,20 +11,27 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/jsonstream"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// readAhead is the size of the reader's buffer.
-const readAhead = 1 << 20
+const (
+	// readAhead is the size of the reader's buffer.
+	readAhead = 64 << 10
+	// maxSpanSize is the maximum size of a span or a resource, in bytes.
+	maxSpanSize = 4 << 20
+	// maxUnnamed is the maximum number of spans that wait for the name of their service, which may
+	// follow them in the input.
+	maxUnnamed = DefaultWindow
+)
 
 // Read calls each for every span in r. The input consists of JSON objects, with or without line
 // breaks between them. Each object is an OTLP export request, as the Collector's file exporter
 // writes it, or a trace as returned by Tempo or Jaeger. Read skips other signals. It detects gzip
-// and zstd, also with the length that the exporter writes before each compressed record. It keeps
-// only one object in memory.
+// and zstd, also with the length that the exporter writes before each compressed record. It decodes
+// one span at a time, and returns an error for a span of more than 4 MiB.
 //
 // The error wraps [ErrNoSpans] if the input contains objects, but none in these formats.
 //
@@ -58,118 +65,139 @@ func readJSON(r io.Reader, each func(Span)) error {
 	if mark, _ := ahead.Peek(3); string(mark) == "\ufeff" {
 		_, _ = ahead.Discard(len(mark)) // cannot fail after Peek
 	}
-	in := json.NewDecoder(ahead)
-	list, err := isList(ahead)
-	if err != nil {
-		return err
-	}
-	if list {
-		_, _ = in.Token() // the bracket that isList has found
-	}
-	formatError := error(nil) // why the first object in an unknown format has no spans
-	found := false
-	for n := 1; ; n++ {
-		if list && !in.More() {
-			_, err := in.Token()
-			return cmp.Or(err, unless(found, formatError))
-		}
-		var o object
-		switch err := in.Decode(&o); {
-		case errors.Is(err, io.EOF):
-			return unless(found, formatError)
-		case err != nil:
-			return fmt.Errorf("object %d: %w", n, err)
-		}
-		if formatError == nil {
-			formatError = o.formatError()
-		}
-		for _, all := range [][]resourceSpans{o.ResourceSpans, o.Batches, o.Trace.ResourceSpans, o.Trace.Batches} {
-			found = found || len(all) > 0
-			for i := range all {
-				if err := all[i].spans(each); err != nil {
-					return fmt.Errorf("object %d: %w", n, err)
-				}
-			}
-		}
-		for i := range o.Data {
-			found = true
-			if err := o.Data[i].spans(each); err != nil {
-				return fmt.Errorf("object %d: %w", n, err)
-			}
+	d := &decoder{in: jsonstream.New(ahead, maxSpanSize), each: each}
+	var err error
+	for err == nil {
+		if d.in.Next() == '[' {
+			err = d.in.List(d.object)
+		} else {
+			err = d.object()
 		}
 	}
-}
-
-func unless(found bool, err error) error {
-	if found {
+	switch {
+	case errors.Is(err, jsonstream.ErrTooLarge):
+		return fmt.Errorf("object %d: a span or another value is %w", d.objects+1, err)
+	case !errors.Is(err, io.EOF):
+		return fmt.Errorf("object %d: %w", d.objects+1, err)
+	case d.found:
 		return nil
 	}
-	return err
-}
-
-// isList reports whether the input is one JSON list of objects.
-func isList(r *bufio.Reader) (bool, error) {
-	for {
-		b, err := r.Peek(1)
-		if errors.Is(err, io.EOF) {
-			return false, nil
-		}
-		if err != nil {
-			return false, err
-		}
-		if !bytes.ContainsAny(b, " \t\r\n") {
-			return b[0] == '[', nil
-		}
-		_, _ = r.Discard(1) // cannot fail after Peek
-	}
+	return d.formatError
 }
 
 // ErrNoSpans means that a file contains no traces in a format that [Read] supports.
 var ErrNoSpans = errors.New("unknown trace format: want OTLP JSON, or a trace as returned by Jaeger or Tempo")
 
-// object is a JSON object that may contain spans.
-type object struct {
-	otlp
-
-	Trace otlp          `json:"trace"` // Tempo's newer API
-	Data  []jaegerTrace `json:"data"`  // Jaeger's API
-
-	// These fields identify other signals and formats.
-	ResourceLogs     json.RawMessage `json:"resourceLogs"`
-	ResourceMetrics  json.RawMessage `json:"resourceMetrics"`
-	ResourceProfiles json.RawMessage `json:"resourceProfiles"`
-	LocalEndpoint    json.RawMessage `json:"localEndpoint"`
+// decoder reads spans from JSON.
+type decoder struct {
+	in          *jsonstream.Decoder
+	each        func(Span)
+	objects     int   // number of objects that were read completely
+	found       bool  // an object had a supported format
+	formatError error // why the first object in an unknown format has no spans
 }
 
-// otlp contains the required fields of OTLP's ExportTraceServiceRequest and of Tempo's responses.
-type otlp struct {
-	ResourceSpans []resourceSpans `json:"resourceSpans"`
-	Batches       []resourceSpans `json:"batches"`
+// fields calls read for each field of the next object, with its name in lower case.
+func (d *decoder) fields(read func(name string) error) error {
+	return d.in.Object(func(key string) error { return read(strings.ToLower(key)) })
 }
 
-// formatError returns the reason why the object has no spans. It returns nil if the object contains
-// another signal.
-func (o *object) formatError() error {
-	switch {
-	case o.LocalEndpoint != nil:
-		return fmt.Errorf("%w: this is Zipkin's format", ErrNoSpans)
-	case o.ResourceLogs != nil, o.ResourceMetrics != nil, o.ResourceProfiles != nil, o.ResourceSpans != nil, o.Data != nil:
+// object reads an object that may contain spans.
+func (d *decoder) object() error {
+	isKnown, isZipkin := false, false
+	err := d.fields(func(name string) error {
+		switch name {
+		case "trace": // Tempo's newer API
+			return d.fields(d.otlpField)
+		case "data": // Jaeger's API
+			isKnown = true
+			return d.in.List(d.jaegerTrace)
+		case "resourcespans", "resourcelogs", "resourcemetrics", "resourceprofiles":
+			isKnown = true
+		case "localendpoint":
+			isZipkin = true
+		}
+		return d.otlpField(name)
+	})
+	if err != nil {
+		return err
+	}
+	if d.objects++; isZipkin {
+		d.formatError = cmp.Or(d.formatError, fmt.Errorf("%w: this is Zipkin's format", ErrNoSpans))
+	} else if !isKnown {
+		d.formatError = cmp.Or(d.formatError, ErrNoSpans)
+	}
+	return nil
+}
+
+// otlpField reads a field of OTLP's ExportTraceServiceRequest or of Tempo's response.
+func (d *decoder) otlpField(name string) error {
+	if name == "resourcespans" || name == "batches" {
+		return d.in.List(d.resourceSpans)
+	}
+	return d.in.Skip()
+}
+
+var errUnnamed = fmt.Errorf("more than the limit of %d spans come before the name of their service: split the file", maxUnnamed)
+
+// resourceSpans reads the spans of one service.
+func (d *decoder) resourceSpans() error {
+	d.found = true
+	var resource *struct {
+		Attributes attributes `json:"attributes"`
+	}
+	var waiting []Span
+	service := ""
+	flush := func() {
+		for _, s := range waiting {
+			s.Service = service
+			d.each(s)
+		}
+		waiting = waiting[:0]
+	}
+	next := func() error {
+		var from span
+		if err := d.in.Decode(&from); err != nil {
+			return err
+		}
+		s, err := from.span()
+		if err != nil {
+			return err
+		}
+		if waiting = append(waiting, s.short()); resource != nil {
+			flush()
+		} else if len(waiting) > maxUnnamed {
+			return errUnnamed
+		}
 		return nil
 	}
-	return ErrNoSpans
+	err := d.fields(func(name string) error {
+		switch name {
+		case "resource":
+			if err := d.in.Decode(&resource); err != nil || resource == nil {
+				return err
+			}
+			service = resource.Attributes.get(ServiceName)
+			return nil
+		case "scopespans", "instrumentationlibraryspans": // the name before OTLP 0.15, and in older versions of Tempo
+			return d.in.List(func() error { return d.scopeSpans(next) })
+		}
+		return d.in.Skip()
+	})
+	if err == nil {
+		flush()
+	}
+	return err
 }
 
-type resourceSpans struct {
-	Resource struct {
-		Attributes attributes `json:"attributes"`
-	} `json:"resource"`
-	ScopeSpans []scopeSpans `json:"scopeSpans"`
-	// Older is the name of the field before OTLP 0.15, and in older versions of Tempo.
-	Older []scopeSpans `json:"instrumentationLibrarySpans"`
-}
-
-type scopeSpans struct {
-	Spans []span `json:"spans"`
+// scopeSpans calls next for each span of one instrumentation scope.
+func (d *decoder) scopeSpans(next func() error) error {
+	return d.fields(func(name string) error {
+		if name == "spans" {
+			return d.in.List(next)
+		}
+		return d.in.Skip()
+	})
 }
 
 type span struct {
@@ -201,24 +229,14 @@ func (as attributes) each(f func(key, value string)) {
 // ServiceName is the resource attribute with the name of the service.
 const ServiceName = "service.name"
 
-func (r *resourceSpans) spans(each func(Span)) error {
-	service := ""
-	r.Resource.Attributes.each(func(key, value string) {
-		if key == ServiceName {
-			service = value
-		}
-	})
-	for _, scope := range slices.Concat(r.ScopeSpans, r.Older) {
-		for j := range scope.Spans {
-			s, err := scope.Spans[j].span()
-			if err != nil {
-				return err
-			}
-			s.Service = service
-			each(s)
+// get returns the text of an attribute; "" if it is missing.
+func (as attributes) get(key string) string {
+	for i := range as {
+		if as[i].Key == key {
+			return as[i].Value.String
 		}
 	}
-	return nil
+	return ""
 }
 
 // readID parses an ID in hexadecimal, or in base64 as Tempo writes it.

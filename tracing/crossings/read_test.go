@@ -111,6 +111,33 @@ func TestRead(t *testing.T) {
 	}
 }
 
+// Read passes on each span of an object before it reads the rest, and stops at a span that is too
+// large. The input has no end.
+func TestReadKeepsOneSpan(t *testing.T) {
+	head, rest, _ := strings.Cut(batch, `"spans":[`)
+	one := strings.TrimSuffix(rest, "]}]}]}\n") + ","
+	size := 0
+	endless := readerFunc(func(p []byte) (int, error) {
+		if size += len(p); size > 2*maxSpanSize {
+			return 0, errors.New("read far beyond the limit")
+		}
+		return copy(p, bytes.Repeat([]byte("x"), len(p))), nil
+	})
+	spans, err := read(t, io.MultiReader(strings.NewReader(head+`"spans":[`+one+one+`{"name":"`), endless))
+	if want := "object 1: a span or another value is larger than the limit of 4 MiB"; len(spans) != 2 || fmt.Sprint(err) != want {
+		t.Errorf("got %d spans and %v, want 2 and %s", len(spans), err, want)
+	}
+}
+
+// JSON does not define the order of fields, so the resource can follow its spans.
+func TestResourceAfterSpans(t *testing.T) {
+	resource, scopes, _ := strings.Cut(strings.TrimSuffix(strings.TrimPrefix(batch, `{"resourceSpans":[{`), "}]}\n"), `,"scopeSpans"`)
+	spans, err := read(t, strings.NewReader(`{"resourceSpans":[{"scopeSpans"`+scopes+","+resource+"}]}"))
+	if err != nil || len(spans) != 1 || spans[0].Service != "gateway" {
+		t.Errorf("got %+v, %v", spans, err)
+	}
+}
+
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(batch))
 	f.Add([]byte(strings.Replace(batch, `"parentSpanId":""`, `"parentSpanId":"eee19b7ec3c1b174"`, 1) + batch))

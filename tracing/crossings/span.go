@@ -1,6 +1,8 @@
 package crossings
 
 import (
+	"strings"
+
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -22,6 +24,26 @@ type Span struct {
 	Color         sdk.Color
 	Source        sdk.Reason // reason for Color
 	Left          []Left
+}
+
+// maxName is the number of bytes of a name that are kept.
+const maxName = 256
+
+// short returns the span with texts of limited length, so that the number of spans limits the memory.
+func (s Span) short() Span {
+	s.Service, s.Name, s.Channel = shorten(s.Service), shorten(s.Name), shorten(s.Channel)
+	s.Source = sdk.Reason(shorten(string(s.Source)))
+	if len(s.Trail) > tracing.MaxText {
+		s.Trail = "" // no process writes or accepts it
+	}
+	return s
+}
+
+func shorten(name string) string {
+	if len(name) <= maxName {
+		return name
+	}
+	return strings.ToValidUTF8(name[:maxName], "") + "…"
 }
 
 // Left is a cross-colour call. The process reports it in the span of the request that makes the
@@ -50,11 +72,11 @@ func (s *Span) Attribute(key, value string) {
 func (l *Left) Attribute(key, value string) {
 	switch key {
 	case string(tracing.AttrChannel):
-		l.Channel = value
+		l.Channel = shorten(value)
 	case string(tracing.AttrColor):
 		l.Color = colorOf(value)
 	case string(tracing.AttrReason):
-		l.Reason = sdk.Reason(value)
+		l.Reason = sdk.Reason(shorten(value))
 	}
 }
 

@@ -113,32 +113,37 @@ type traceCheck struct {
 	steps int                             // remaining steps, so that spans from other systems cannot take too much time
 }
 
-// maxSteps is the maximum number of steps from spans to their parents in one trace.
-const maxSteps = 1_000_000
+// The number of steps from spans to their parents in one trace is limited to minSteps, and
+// stepsPerSpan more for each span.
+const (
+	minSteps     = 1_000_000
+	stepsPerSpan = 100
+)
 
-// findCrossings returns the crossings of a trace; marked is false if no span has a decision. The result
+// findCrossings calls found for each crossing of a trace; marked is false if no span has a decision. The result
 // depends only on the set of spans, not on their order.
 //
 // findCrossings compares each span with a colour with the nearest span above it that has one for the same
 // channel. If there is none, the channel was decided below the root, or spans above are missing.
 // findCrossings compares such spans with the first of them.
-func findCrossings(trace TraceID, nodes []node) (found []Crossing, marked bool) {
+func findCrossings(trace TraceID, nodes []node, found func(Crossing)) (marked bool) {
 	for i := range nodes {
 		marked = marked || len(nodes[i].marks) > 0
 	}
 	if !marked {
-		return nil, false
+		return false
 	}
-	j := &traceCheck{trace, slices.Clone(nodes), map[SpanID]*node{}, map[unique.Handle[string]]*node{}, maxSteps}
+	j := &traceCheck{trace, slices.Clone(nodes), map[SpanID]*node{}, map[unique.Handle[string]]*node{}, minSteps + stepsPerSpan*len(nodes)}
 	slices.SortStableFunc(j.nodes, func(a, b node) int {
 		return cmp.Or(bytes.Compare(a.id[:], b.id[:]), cmp.Compare(len(b.marks), len(a.marks)))
 	})
 	for i := range j.nodes {
 		n := &j.nodes[i]
 		if same := j.byID[n.id]; same != nil { // a duplicate, or both ends of a call with a shared ID
-			same.left = append(slices.Clip(same.left), n.left...)
+			same.left = append(same.left, n.left...)
 			continue
 		}
+		n.left = slices.Clip(n.left) // the array belongs to the caller
 		j.byID[n.id] = n
 	}
 	for _, complete := range []bool{true, false} {
@@ -149,12 +154,12 @@ func findCrossings(trace TraceID, nodes []node) (found []Crossing, marked bool) 
 			}
 			for _, m := range n.marks {
 				if c, ok := j.compare(n, m, complete); ok {
-					found = append(found, c)
+					found(c)
 				}
 			}
 		}
 	}
-	return found, true
+	return true
 }
 
 // compare returns the crossing that led to a span, if there is one. If complete is true, it
@@ -211,7 +216,8 @@ func (j *traceCheck) above(n *node, channel unique.Handle[string]) (above *node,
 // otherwise the one that follows from the spans in between.
 func (j *traceCheck) reason(n, above *node, m mark) sdk.Reason {
 	message, formatError, caller := n.consumer, false, n.service
-	for at, steps := j.byID[n.parent], 0; at != nil && steps < len(j.nodes); at, steps = j.byID[at.parent], steps+1 {
+	for at, steps := j.byID[n.parent], 0; at != nil && steps < len(j.nodes) && j.steps > 0; at, steps = j.byID[at.parent], steps+1 {
+		j.steps -= 1 + len(at.left)
 		if caller == n.service {
 			caller = at.service
 		}

@@ -190,8 +190,9 @@ func TestWindow(t *testing.T) {
 
 // A single endless trace, a chain without an end, also stays within the limits.
 func TestEndlessTrace(t *testing.T) {
-	c := New()
-	for i := range 3 * maxTrace {
+	const part = 10_000
+	c := New(WithWindow(2*part - 1))
+	for i := range 3 * part {
 		s := at(0, 0, "order", "#7~stock:b:1", "")
 		s.ID, s.Parent = SpanID{1, byte(i >> 16), byte(i >> 8), byte(i)}, SpanID{1, byte((i + 1) >> 16), byte((i + 1) >> 8), byte(i + 1)}
 		if i%2 == 0 {
@@ -201,6 +202,20 @@ func TestEndlessTrace(t *testing.T) {
 	}
 	if s := c.Summary(); s.Traces != 3 || s.Split != 2 || c.kept != 0 {
 		t.Errorf("got %+v, %d kept, want 3 parts", s, c.kept)
+	}
+}
+
+// The window alone limits the size of a trace: its last span is still compared with its root.
+func TestLongTrace(t *testing.T) {
+	spans := []Span{at(1, 0, "gateway", blue, sdk.ByShare)}
+	for i := range 10_100 {
+		s := at(2, 1, "order", blue, sdk.Carried)
+		s.ID = SpanID{2, 0, byte(i >> 8), byte(i)}
+		spans = append(spans, s)
+	}
+	found, s := check(append(spans, at(3, 1, "stock", green, sdk.Arrived)))
+	if s.Traces != 1 || s.Split != 0 || len(found) != 1 || found[0].Reason != Unexplained {
+		t.Errorf("got %+v and %v, want one trace with an unexplained crossing", s, found)
 	}
 }
 

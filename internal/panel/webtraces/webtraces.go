@@ -3,37 +3,20 @@
 package webtraces
 
 import (
-	"bytes"
-	"compress/gzip"
 	"context"
-	"errors"
-	"io"
 	"maps"
-	"mime"
 	"net/http"
 	"slices"
 	"sync"
 	"time"
 
-	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
-	"google.golang.org/protobuf/encoding/protojson"
-	"google.golang.org/protobuf/proto"
-
 	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/otlp"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing/crossings"
 )
 
-const (
-	maxSpans = 20_000
-	maxBody  = 20 << 20 // bytes, after decompression
-)
-
-// The content types of OTLP.
-const (
-	typeJSON     = "application/json"
-	typeProtobuf = "application/x-protobuf"
-)
+const maxSpans = 20_000
 
 // Recorder receives spans by OTLP over HTTP. The zero value is ready for concurrent use.
 type Recorder struct {
@@ -43,39 +26,11 @@ type Recorder struct {
 
 // ServeHTTP handles an export request.
 func (r *Recorder) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	kind, _, _ := mime.ParseMediaType(req.Header.Get("Content-Type"))
-	text, err := bodyAsJSON(w, req, kind)
-	if err == nil {
-		err = crossings.Read(bytes.NewReader(text), r.add)
-	}
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
-	}
-	w.Header().Set("Content-Type", kind)
-	if kind == typeJSON {
-		_, _ = io.WriteString(w, "{}") // the client may have disconnected
-	}
-}
-
-func bodyAsJSON(w http.ResponseWriter, req *http.Request, kind string) (text []byte, err error) {
-	if kind != typeJSON && kind != typeProtobuf {
-		return nil, errors.New("want " + typeProtobuf + " or " + typeJSON)
-	}
-	body := req.Body
-	if req.Header.Get("Content-Encoding") == "gzip" {
-		if body, err = gzip.NewReader(body); err != nil {
-			return nil, err
+	otlp.Serve(w, req, func(spans []crossings.Span) {
+		for _, s := range spans {
+			r.add(s)
 		}
-	}
-	if text, err = io.ReadAll(http.MaxBytesReader(w, body, maxBody)); err != nil || kind == typeJSON {
-		return text, err
-	}
-	var data tracepb.TracesData
-	if err := proto.Unmarshal(text, &data); err != nil {
-		return nil, err
-	}
-	return protojson.Marshal(&data)
+	})
 }
 
 func (r *Recorder) add(s crossings.Span) {

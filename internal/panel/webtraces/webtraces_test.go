@@ -47,7 +47,7 @@ func TestTraffic(t *testing.T) {
 	_, _ = zip.Write(raw)
 	_ = zip.Close()
 	var r Recorder
-	for kind, want := range map[string]int{typeProtobuf: http.StatusOK, typeJSON: http.StatusBadRequest, "text/plain": http.StatusBadRequest} {
+	for kind, want := range map[string]int{"application/x-protobuf": http.StatusOK, "application/json": http.StatusBadRequest, "text/plain": http.StatusUnsupportedMediaType} {
 		req, res := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", bytes.NewReader(body.Bytes())), httptest.NewRecorder()
 		req.Header = http.Header{"Content-Type": {kind}, "Content-Encoding": {"gzip"}}
 		if r.ServeHTTP(res, req); res.Code != want {

@@ -18,8 +18,10 @@ import (
 	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
 	resourcepb "go.opentelemetry.io/proto/otlp/resource/v1"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/bluegreen-go/bluegreen/internal/otlp"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/metertest"
 )
@@ -119,7 +121,10 @@ func TestReceiver(t *testing.T) {
 }
 
 func TestRefused(t *testing.T) {
-	bomb := zipped(t, make([]byte, maxBody+1))
+	bomb := zipped(t, make([]byte, otlp.MaxBody+1))
+	// Each field has the number 1 or 2, and the spans are empty.
+	field := func(tag byte, content []byte) []byte { return protowire.AppendBytes([]byte{tag}, content) }
+	request := func(spans []byte) []byte { return field(0x0a, field(0x12, spans)) }
 	for _, tt := range []struct {
 		name, method, kind, encoding string
 		body                         []byte
@@ -132,6 +137,10 @@ func TestRefused(t *testing.T) {
 		{"broken JSON", http.MethodPost, inJSON, "", []byte("x"), http.StatusBadRequest},
 		{"no gzip", http.MethodPost, inProto, "gzip", []byte("x"), http.StatusBadRequest},
 		{"another compression", http.MethodPost, inProto, "br", nil, http.StatusBadRequest},
+		{"compressed twice", http.MethodPost, inJSON, "gzip", zipped(t, zipped(t, []byte(`{"resourceSpans":[]}`))), http.StatusBadRequest},
+		{"the most spans", http.MethodPost, inProto, "", request(bytes.Repeat(field(0x12, nil), otlp.MaxSpans)), http.StatusOK},
+		{"too many spans", http.MethodPost, inProto, "", request(bytes.Repeat(field(0x12, nil), otlp.MaxSpans+1)), http.StatusRequestEntityTooLarge},
+		{"a large span", http.MethodPost, inProto, "", request(field(0x12, make([]byte, 4<<20+1))), http.StatusRequestEntityTooLarge},
 		{"large once decompressed", http.MethodPost, inProto, "gzip", bomb, http.StatusRequestEntityTooLarge},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -140,4 +149,14 @@ func TestRefused(t *testing.T) {
 			}
 		})
 	}
+}
+
+func FuzzProtobuf(f *testing.F) {
+	f.Add([]byte("\x0a\x08\x0a\x00\x12\x04\x12\x02\x2a\x00"))
+	f.Fuzz(func(t *testing.T, body []byte) {
+		isValid := proto.Unmarshal(body, &tracepb.TracesData{}) == nil
+		if rec := send(New(), http.MethodPost, inProto, "", body); isValid && rec.Code != http.StatusOK {
+			t.Errorf("got %d %s for a valid request", rec.Code, rec.Body)
+		}
+	})
 }
