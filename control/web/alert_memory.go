@@ -2,7 +2,9 @@ package web
 
 import (
 	"context"
+	"crypto/sha256"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -15,7 +17,7 @@ const (
 	alertMemory = 15 * time.Minute
 	// maxFiring is the largest number of firing alerts that the panel remembers. Further alerts
 	// take effect only when they arrive.
-	maxFiring = 1000
+	maxFiring = maxAlertCount
 	// recallLimit bounds the duration of one check of the remembered alerts.
 	recallLimit = 10 * time.Second
 )
@@ -25,49 +27,57 @@ const (
 // that begins in between.
 type firingAlerts struct {
 	mu  sync.Mutex
-	all []firingAlert
+	all map[[sha256.Size]byte]firingAlert
 }
 
 type firingAlert struct {
-	alert alert
-	from  user
-	at    time.Time // when Alertmanager last sent it
+	alert
+
+	at time.Time // when Alertmanager last sent it
 }
 
-// note remembers a firing alert and forgets a resolved one. It ignores alerts without a channel,
-// and alerts without a start time: these were sent by hand and apply only once.
-func (f *firingAlerts) note(from user, a *alert, now time.Time) {
-	if a.StartsAt.IsZero() || a.Labels["channel"] == "" {
-		return
-	}
+// note remembers the firing alerts and forgets the resolved ones. It ignores alerts without a
+// channel, and alerts without a start time: these were sent by hand and apply only once.
+func (f *firingAlerts) note(alerts []alert, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.all = slices.DeleteFunc(f.all, func(other firingAlert) bool { return other.alert.id() == a.id() })
-	if a.Status == firing && len(f.all) < maxFiring {
-		f.all = append(f.all, firingAlert{*a, from, now})
+	if f.all == nil {
+		f.all = map[[sha256.Size]byte]firingAlert{}
+	}
+	for _, a := range alerts {
+		if a.startsAt.IsZero() || a.channel == "" {
+			continue
+		}
+		delete(f.all, a.id)
+		if a.isFiring && len(f.all) < maxFiring {
+			f.all[a.id] = firingAlert{a, now}
+		}
 	}
 }
 
 // current returns the firing alerts. It forgets alerts that are older than alertMemory.
-func (f *firingAlerts) current(now time.Time) []firingAlert {
+func (f *firingAlerts) current(now time.Time) (all []alert) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.all = slices.DeleteFunc(f.all, func(a firingAlert) bool { return now.Sub(a.at) > alertMemory })
-	return slices.Clone(f.all)
+	maps.DeleteFunc(f.all, func(_ [sha256.Size]byte, a firingAlert) bool { return now.Sub(a.at) > alertMemory })
+	for _, a := range f.all {
+		all = append(all, a.alert)
+	}
+	return all
 }
 
 // recallAlerts applies the firing alerts to releases that began after the alerts were sent.
 func (p *Panel) recallAlerts(s *snapshot) {
 	ctx, cancel := context.WithTimeout(p.ctx, recallLimit)
 	defer cancel()
-	for _, f := range p.firing.current(time.Now()) {
-		c := s.channel(f.alert.Labels["channel"])
-		if c == nil || !c.doc.IsActive() || c.doc.Zero != nil {
-			continue
+	groups := slices.DeleteFunc(firingByChannel(p.firing.current(time.Now())), func(group []alert) bool {
+		c := s.channel(group[0].channel)
+		return c == nil || !c.doc.IsActive() || c.doc.Zero != nil
+	})
+	p.alarmAll(ctx, groups, func(i int, o outcome, cause *alert) {
+		if o.Result != nothing {
+			p.cfg.log.LogAttrs(ctx, slog.LevelInfo, "panel", slog.String("what", "alert"), slog.String("user", cause.from.name), slog.String("channel", o.Channel),
+				slog.String("why", cause.why), slog.Int("alerts", len(groups[i])), slog.String("result", o.Result), slog.String("detail", o.Detail), slog.Time("began", cause.startsAt))
 		}
-		if o := p.alarm(ctx, f.from, &f.alert); o.Result != nothing {
-			p.cfg.log.LogAttrs(ctx, slog.LevelInfo, "panel", slog.String("what", "alert"), slog.String("user", f.from.name), slog.String("channel", o.Channel),
-				slog.String("why", f.alert.why()), slog.String("result", o.Result), slog.String("detail", o.Detail), slog.Time("sent", f.at))
-		}
-	}
+	})
 }

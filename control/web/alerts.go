@@ -2,49 +2,72 @@ package web
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"mime"
 	"net/http"
-	"slices"
+	"strings"
+	"sync"
 	"time"
+	"unicode/utf8"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/input/jsonstream"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // alertsPath is the path that accepts alerts of Alertmanager.
 const alertsPath = "/alerts"
 
-// maxAlerts is the largest accepted message, in bytes.
-const maxAlerts = 1 << 20
+// Limits of a message.
+const (
+	maxAlerts     = 16 << 20 // bytes
+	maxAlertSize  = 1 << 20  // bytes
+	maxAlertCount = 20_000
+)
 
-// alert is one alert of an Alertmanager message.
+// alert is what the panel uses of one alert.
 type alert struct {
+	id       [sha256.Size]byte // hash of the labels
+	isFiring bool
+	channel  string
+	color    string    // the colour that the alert is about; empty: any
+	why      string    // the reason that is published in the channel's document
+	startsAt time.Time // zero: the alert was sent by hand
+	from     user
+}
+
+// sentAlert is one alert of an Alertmanager message.
+type sentAlert struct {
 	Status      string            `json:"status"`
 	Labels      map[string]string `json:"labels"`
 	Annotations map[string]string `json:"annotations"`
 	StartsAt    time.Time         `json:"startsAt"`
 }
 
-// id identifies an alert by its labels. fmt prints maps in the order of their keys, so equal
-// labels have equal texts.
-func (a *alert) id() string { return fmt.Sprint(a.Labels) }
-
 const firing = "firing"
 
-// why returns the reason that is published in the channel's document.
-func (a *alert) why() string {
-	const most = 200
-	text := "alert " + a.Labels["alertname"]
-	if s := a.Annotations["summary"]; s != "" {
-		text += ": " + s
+func (s *sentAlert) alert(from user) alert {
+	why := "alert " + s.Labels["alertname"]
+	if summary := s.Annotations["summary"]; summary != "" {
+		why += ": " + summary
 	}
-	if r := []rune(text); len(r) > most {
-		text = string(r[:most]) + "…"
+	return alert{
+		id:       sha256.Sum256(fmt.Appendf(nil, "%q", s.Labels)), // fmt prints maps in the order of their keys
+		isFiring: s.Status == firing, startsAt: s.StartsAt, from: from,
+		channel: shortLabel(s.Labels["channel"]), color: shortLabel(s.Labels["color"]), why: shortLabel(why),
+	}
+}
+
+func shortLabel(text string) string {
+	const most = 200
+	if utf8.RuneCountInString(text) > most {
+		return string([]rune(text)[:most]) + "…"
 	}
 	return text
 }
@@ -57,7 +80,7 @@ const (
 	tryAgain = "try again"
 )
 
-// outcome is the effect of an alert on its channel.
+// outcome is the effect of alerts on their channel.
 type outcome struct {
 	Channel string `json:"channel"`
 	Result  string `json:"result"`
@@ -73,26 +96,25 @@ func (p *Panel) alerts(w http.ResponseWriter, r *http.Request) {
 		p.tooMany(w, r)
 		return
 	}
-	all, err := readAlerts(r)
+	all, err := readAlerts(r, u)
 	if err != nil {
 		p.audit(r, "alerts", slog.Any("error", err))
-		http.Error(w, err.Error(), http.StatusBadRequest)
+		status := http.StatusBadRequest
+		if errors.Is(err, jsonstream.ErrTooLarge) {
+			status = http.StatusRequestEntityTooLarge
+		}
+		http.Error(w, err.Error(), status)
 		return
 	}
-	out, status := []outcome{}, http.StatusOK
-	for i := range all {
-		a := &all[i]
-		p.firing.note(u, a, time.Now())
-		channel := a.Labels["channel"]
-		if a.Status != firing || slices.ContainsFunc(out, func(o outcome) bool { return o.Channel == channel && o.Result == zeroed }) {
-			continue
-		}
-		o := outcome{Channel: channel, Result: refused, Detail: "the alert has no label channel"}
-		if channel != "" {
-			o = p.alarm(r.Context(), u, a)
-		}
-		p.audit(r, "alert", slog.String("channel", channel), slog.String("why", a.why()), slog.String("result", o.Result), slog.String("detail", o.Detail))
-		out = append(out, o)
+	p.firing.note(all, time.Now())
+	groups := firingByChannel(all)
+	out, status := make([]outcome, len(groups)), http.StatusOK
+	p.alarmAll(r.Context(), groups, func(i int, o outcome, cause *alert) {
+		out[i] = o
+		p.audit(r, "alert", slog.String("channel", o.Channel), slog.String("why", cause.why), slog.Int("alerts", len(groups[i])),
+			slog.String("result", o.Result), slog.String("detail", o.Detail))
+	})
+	for _, o := range out {
 		switch {
 		case o.Result == tryAgain:
 			status = http.StatusServiceUnavailable
@@ -105,56 +127,142 @@ func (p *Panel) alerts(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(out) // the client may have disconnected
 }
 
+var errManyAlerts = fmt.Errorf("the message is %w of %s or %d alerts: set max_alerts in Alertmanager's webhook_config",
+	jsonstream.ErrTooLarge, value.Size(maxAlerts), maxAlertCount)
+
 // readAlerts reads an Alertmanager message, or a form with channel, color and why.
-func readAlerts(r *http.Request) ([]alert, error) {
+func readAlerts(r *http.Request, from user) (all []alert, err error) {
+	if r.ContentLength > maxAlerts {
+		return nil, errManyAlerts
+	}
 	if kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); kind != "application/json" {
 		if err := r.ParseForm(); err != nil {
 			return nil, err
 		}
-		return []alert{{
+		byHand := sentAlert{
 			Status: firing, Labels: map[string]string{"channel": r.Form.Get("channel"), "color": r.Form.Get("color"), "alertname": "by hand"},
 			Annotations: map[string]string{"summary": r.Form.Get("why")},
-		}}, nil
+		}
+		return []alert{byHand.alert(from)}, nil
 	}
-	var message struct {
-		Alerts []alert `json:"alerts"`
+	in := jsonstream.New(r.Body, maxAlertSize)
+	err = in.Object(func(field string) error {
+		if !strings.EqualFold(field, "alerts") {
+			return in.Skip()
+		}
+		return in.List(func() error {
+			if len(all) == maxAlertCount {
+				return errManyAlerts
+			}
+			var sent sentAlert
+			if err := in.Decode(&sent); err != nil {
+				return fmt.Errorf("alert %d: %w", len(all)+1, err)
+			}
+			all = append(all, sent.alert(from))
+			return nil
+		})
+	})
+	switch _, isLarge := errors.AsType[*http.MaxBytesError](err); {
+	case isLarge || errors.Is(err, errManyAlerts):
+		return nil, errManyAlerts
+	case err != nil:
+		return nil, fmt.Errorf("the Alertmanager message cannot be read: %w", err)
+	case len(all) == 0:
+		return nil, errors.New(`the body is not an Alertmanager message: "alerts" is missing or empty`)
 	}
-	if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
-		return nil, fmt.Errorf("no message of Alertmanager's: %w", err)
-	}
-	if len(message.Alerts) == 0 {
-		return nil, errors.New(`no message of Alertmanager's: "alerts" is missing or empty`)
-	}
-	return message.Alerts, nil
+	return all, nil
 }
 
-// alarm sets the share of the colour with the new code to zero and keeps it there. It does not
-// wait until the processes follow, because Alertmanager would send the alert again in the
-// meantime.
-func (p *Panel) alarm(ctx context.Context, u user, a *alert) outcome {
-	channel := a.Labels["channel"]
+// firingByChannel returns the firing alerts of each channel, in the order of their first alerts.
+func firingByChannel(all []alert) (groups [][]alert) {
+	index := map[string]int{}
+	for _, a := range all {
+		if !a.isFiring {
+			continue
+		}
+		i, known := index[a.channel]
+		if !known {
+			i, groups = len(groups), append(groups, nil)
+			index[a.channel] = i
+		}
+		groups[i] = append(groups[i], a)
+	}
+	return groups
+}
+
+// maxAlarms is the number of channels whose alerts are applied at the same time.
+const maxAlarms = 16
+
+// alarmAll applies the alerts of each channel, so that a slow channel does not delay the others. It
+// calls done concurrently, once for each group, and returns after the last call.
+func (p *Panel) alarmAll(ctx context.Context, groups [][]alert, done func(group int, o outcome, cause *alert)) {
+	var all sync.WaitGroup
+	slots := make(chan struct{}, maxAlarms)
+	for i, group := range groups {
+		slots <- struct{}{}
+		all.Go(func() {
+			defer func() { <-slots }()
+			o, cause := p.alarm(ctx, group)
+			done(i, o, cause)
+		})
+	}
+	all.Wait()
+}
+
+// alarm applies the firing alerts of one channel. The number of reads does not depend on the number
+// of alerts. It also returns the alert that has decided the outcome.
+func (p *Panel) alarm(ctx context.Context, group []alert) (outcome, *alert) {
+	first, channel := &group[0], group[0].channel
+	if channel == "" {
+		return outcome{channel, refused, "the alert has no label channel"}, first
+	}
 	doc, err := p.store.Document(ctx, channel)
 	if err != nil {
-		return failed(channel, err)
+		return failed(channel, err), first
 	}
 	gray := doc.Gray()
 	switch {
 	case !doc.IsActive():
-		return outcome{channel, nothing, "no release goes on"}
+		return outcome{channel, nothing, "no release goes on"}, first
 	case doc.Zero != nil && doc.Zero.Color == gray:
-		return outcome{channel, nothing, doc.Zero.String()}
+		return outcome{channel, nothing, doc.Zero.String()}, first
 	}
-	if about := a.Labels["color"]; about != "" {
-		if color, err := sdk.ParseColor(about); err != nil || color != gray {
-			return outcome{channel, nothing, fmt.Sprintf("it is about %s; the new code is on %s", about, gray)}
+	a := newestAbout(group, gray)
+	if a == nil {
+		return outcome{channel, nothing, fmt.Sprintf("it is about %s; the new code is on %s", first.color, gray)}, first
+	}
+	return p.zeroFor(ctx, a, gray), a
+}
+
+// newestAbout returns the alert about a colour that began last, or nil. If that alert began before
+// the last lift, all others did, too. An alert that was sent by hand is always the newest.
+func newestAbout(group []alert, color sdk.Color) (newest *alert) {
+	for i := range group {
+		a := &group[i]
+		if about, err := sdk.ParseColor(a.color); a.color != "" && (err != nil || about != color) {
+			continue
+		}
+		if a.startsAt.IsZero() {
+			return a
+		}
+		if newest == nil || a.startsAt.After(newest.startsAt) {
+			newest = a
 		}
 	}
-	if !a.StartsAt.IsZero() {
+	return newest
+}
+
+// zeroFor sets the share of the colour with the new code to zero and keeps it there. It does not
+// wait until the processes follow, because Alertmanager would send the alert again in the
+// meantime.
+func (p *Panel) zeroFor(ctx context.Context, a *alert, gray sdk.Color) outcome {
+	channel := a.channel
+	if !a.startsAt.IsZero() {
 		lifted, err := p.store.Lifted(ctx, channel)
 		if err != nil {
 			return failed(channel, err)
 		}
-		if a.StartsAt.Before(lifted) {
+		if a.startsAt.Before(lifted) {
 			return outcome{channel, nothing, "an operator has lifted it since the alert began"}
 		}
 	}
@@ -163,7 +271,7 @@ func (p *Panel) alarm(ctx context.Context, u user, a *alert) outcome {
 	} else if renewed {
 		return outcome{channel, refused, fmt.Sprintf("%s has new code, too: there is no way back", gray.Other())}
 	}
-	doc, err = p.as(u, store.WithTimeout(0)).Zero(ctx, channel, gray, a.why())
+	doc, err := p.as(a.from, store.WithTimeout(0)).Zero(ctx, channel, gray, a.why)
 	if doc.Channel != nil && doc.Zero != nil && doc.Zero.Color == gray {
 		return outcome{channel, zeroed, doc.Zero.String()}
 	}
