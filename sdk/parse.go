@@ -16,7 +16,7 @@ import (
 )
 
 // MaxDocument is the largest rule document that is read or published, in bytes.
-const MaxDocument = 256 << 10
+const MaxDocument = fields.MaxSize
 
 // Features that a document can list in requires.
 const (

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/batch"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -126,13 +127,13 @@ func lastBatch(path, channel string, color sdk.Color) (*store.Batch, error) {
 	if path == "" {
 		return nil, nil
 	}
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 {
+	raw, err := text.Raw(path, text.MaxSettings)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(raw) == 0 {
 		return nil, nil
 	}
 	b := &store.Batch{}
 	if err == nil {
-		err = json.Unmarshal(text, b)
+		err = json.Unmarshal(raw, b)
 	}
 	switch {
 	case err != nil:

@@ -146,10 +146,10 @@ func (a *app) warnUnknown(ctx context.Context, s *store.Store, where string, ser
 	}
 }
 
-// readText reads a file, or the standard input if the name is "-". It prints a warning for valid
+// readText reads a YAML file, or the standard input if the name is "-". It prints a warning for valid
 // YAML that is probably a mistake.
 func (a *app) readText(name string) (string, error) {
-	content, err := text.File(name)
+	content, err := text.File(name, fields.MaxSize)
 	if err != nil {
 		if errors.Is(err, os.ErrNotExist) {
 			return "", err
@@ -164,7 +164,7 @@ func (a *app) readText(name string) (string, error) {
 
 // readIDs reads a list of IDs and prints a summary.
 func (a *app) readIDs(name string, in ids.Selection) (*ids.List, error) {
-	raw, err := text.Raw(name)
+	raw, err := text.Raw(name, text.MaxFile)
 	if err != nil {
 		return nil, err
 	}

@@ -102,7 +102,7 @@ func (f *elasticjobFlags) parse() error {
 	}
 	f.config.Digest = f.auth
 	if file, ok := strings.CutPrefix(f.auth, "@"); ok {
-		digest, err := text.File(file)
+		digest, err := text.File(file, text.MaxSettings)
 		if err != nil {
 			return usageError{fmt.Errorf("--zookeeper-auth: %w", err)}
 		}

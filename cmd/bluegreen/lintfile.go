@@ -136,7 +136,7 @@ func jsonKind(content string) *fileKind {
 
 // lintFile checks a file and returns its detected kind.
 func lintFile(name string) (kind string, found []store.Finding, err error) {
-	raw, err := text.Raw(name)
+	raw, err := text.Raw(name, text.MaxFile)
 	if err != nil {
 		return "", nil, err
 	}

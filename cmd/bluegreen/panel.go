@@ -138,7 +138,7 @@ func (f *panelFlags) readTokens() ([]web.Token, error) {
 	lines := value.Getenv(envTokens)
 	if f.tokens != "" {
 		var err error
-		if lines, err = text.File(f.tokens); err != nil {
+		if lines, err = text.File(f.tokens, text.MaxSettings); err != nil {
 			return nil, usageError{err}
 		}
 	}

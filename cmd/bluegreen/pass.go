@@ -115,7 +115,7 @@ func newPassKey(file string) error {
 }
 
 func readPassKey(file string) (ed25519.PrivateKey, error) {
-	content, err := text.File(file)
+	content, err := text.File(file, text.MaxSettings)
 	if err != nil {
 		return nil, err
 	}

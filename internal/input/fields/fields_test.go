@@ -146,3 +146,35 @@ func TestMistakesAreNamed(t *testing.T) {
 		}
 	}
 }
+
+// A document beyond the size limit is refused without being parsed.
+func TestLimits(t *testing.T) {
+	large := strings.Repeat("- 1\n", MaxSize/4+1)
+	if _, problem := Tree(large); problem == nil || problem.Error() != "the document has 256.1 KiB, more than the limit of 256 KiB" {
+		t.Errorf("a large document: got %v", problem)
+	}
+	if n := testing.AllocsPerRun(1, func() { Doubts(large) }); n > 50 {
+		t.Errorf("a large document: %v allocations, want at most 50", n)
+	}
+	nested := func(levels int) string { return strings.Repeat("[", levels) + "1" + strings.Repeat("]", levels) }
+	if _, problem := Tree(nested(maxDepth)); problem != nil {
+		t.Errorf("at the limit: got %v", problem)
+	}
+	if _, problem := Tree(nested(maxDepth + 1)); problem == nil || problem.Error() != "line 1: nested deeper than the limit of 64 levels" {
+		t.Errorf("beyond the limit: got %v", problem)
+	}
+}
+
+// A mapping that is decoded in parts keeps all its entries, and its tree.
+func TestLargeMapping(t *testing.T) {
+	const n = 3*maxKeys + 1
+	text := "m:\n  0:\n"
+	for i := 1; i < n; i++ {
+		text += fmt.Sprintf("  %d: %d\n", i, i)
+	}
+	var got struct{ M map[string]int }
+	root, problems := Read(text, &got, Mode{Strict: true})
+	if len(problems) > 0 || len(got.M) != n || got.M["100"] != 100 || len(root.Content[0].Content[1].Content) != 2*n {
+		t.Errorf("got %d entries and %v, want %d", len(got.M), problems, n)
+	}
+}

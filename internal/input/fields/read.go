@@ -19,6 +19,8 @@ import (
 	"strings"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
 // Mode defines how strictly a document is read.
@@ -77,14 +79,24 @@ func Read(text string, into any, mode Mode) (root *yaml.Node, problems []*Proble
 	if len(w.problems) > 0 {
 		return root, w.problems
 	}
-	if err := root.Decode(into); err != nil {
+	if err := decodeInParts(root, into, w.large); err != nil {
 		return root, []*Problem{{Err: err}}
 	}
 	return root, nil
 }
 
-// Tree parses one YAML document without checking it against a type.
+// Limits of a document.
+const (
+	MaxSize  = 256 << 10 // bytes
+	maxDepth = 64        // levels of mappings and lists
+)
+
+// Tree parses one YAML document without checking it against a type. It refuses a text that is larger
+// than [MaxSize] before it parses it.
 func Tree(text string) (root *yaml.Node, problem *Problem) {
+	if len(text) > MaxSize {
+		return nil, &Problem{Err: fmt.Errorf("the document has %s, more than the limit of %s", value.Size(int64(len(text))), value.Size(MaxSize))}
+	}
 	defer func() {
 		if p := recover(); p != nil { // unusual input can make the YAML reader panic
 			root, problem = nil, &Problem{Err: fmt.Errorf("%v", p)}
@@ -101,7 +113,23 @@ func Tree(text string) (root *yaml.Node, problem *Problem) {
 	case !errors.Is(err, io.EOF):
 		return nil, syntax(text, err)
 	}
+	if deep := nodeBelow(root, maxDepth+1); deep != nil {
+		return nil, &Problem{Line: deep.Line, Err: fmt.Errorf("nested deeper than the limit of %d levels", maxDepth)}
+	}
 	return root, nil
+}
+
+// nodeBelow returns the first node that is more than the given number of levels below n, or nil.
+func nodeBelow(n *yaml.Node, levels int) *yaml.Node {
+	if levels < 0 {
+		return n
+	}
+	for _, item := range n.Content {
+		if deep := nodeBelow(item, levels-1); deep != nil {
+			return deep
+		}
+	}
+	return nil
 }
 
 // place is the position of a value in the document.
@@ -130,6 +158,7 @@ type walk struct {
 	mode     Mode
 	seen     map[visit]bool
 	problems []*Problem
+	large    []*yaml.Node // mappings with more than maxKeys keys
 }
 
 func (w *walk) refuse(n *yaml.Node, at place, err error) {
@@ -250,6 +279,9 @@ func (w *walk) unique(n *yaml.Node, at place) bool {
 			return false
 		}
 		lines[key.Value] = key.Line
+	}
+	if _, hasMerge := lines["<<"]; len(lines) > maxKeys && !hasMerge {
+		w.large = append(w.large, n)
 	}
 	return true
 }

@@ -18,6 +18,8 @@ import (
 	"golang.org/x/text/encoding/simplifiedchinese"
 	utf "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
 // EncodingError means that the encoding of a text is unknown.
@@ -138,12 +140,18 @@ func guess(raw []byte) error {
 	return e
 }
 
-// MaxFile is the maximum size of a file for [Raw] and [File], in bytes.
-const MaxFile = 128 << 20
+// Limits of files, in bytes.
+const (
+	MaxFile     = 128 << 20 // for data, such as a list of IDs
+	MaxSettings = 1 << 20   // for keys, tokens and similar small files
+)
 
-// Raw reads a file, or the standard input for "-".
-func Raw(name string) ([]byte, error) {
-	in := io.Reader(os.Stdin)
+// Raw reads a file of at most limit bytes, or the standard input for "-".
+func Raw(name string, limit int64) ([]byte, error) { return read(name, limit, limit) }
+
+// read reads at most the given number of bytes. If there are more, the error names the limit.
+func read(name string, most, limit int64) ([]byte, error) {
+	in := os.Stdin
 	if name != "-" {
 		file, err := os.Open(name)
 		if err != nil {
@@ -152,22 +160,38 @@ func Raw(name string) ([]byte, error) {
 		defer func() { _ = file.Close() }() // the file was only read
 		in = file
 	}
-	raw, err := io.ReadAll(io.LimitReader(in, MaxFile+1))
-	if err == nil && len(raw) > MaxFile {
-		err = fmt.Errorf("%s: longer than %d MiB", name, MaxFile>>20)
+	var raw bytes.Buffer
+	if info, err := in.Stat(); err == nil && info.Mode().IsRegular() {
+		if info.Size() > most {
+			return nil, tooLarge(name, limit)
+		}
+		raw.Grow(int(info.Size()) + bytes.MinRead)
 	}
-	return raw, err
+	if n, err := raw.ReadFrom(io.LimitReader(in, most+1)); err != nil {
+		return nil, err
+	} else if n > most {
+		return nil, tooLarge(name, limit)
+	}
+	return raw.Bytes(), nil
 }
 
-// File reads a text file, or the standard input for "-". Errors contain the name of the file.
-func File(name string) (string, error) {
-	raw, err := Raw(name)
+func tooLarge(name string, limit int64) error {
+	return fmt.Errorf("%s: the file is larger than the limit of %s", name, value.Size(limit))
+}
+
+// File reads a text file, or the standard input for "-". limit is the maximum size of the text in
+// UTF-8, in bytes. Errors contain the name of the file.
+func File(name string, limit int64) (string, error) {
+	raw, err := read(name, 2*limit+2, limit) // UTF-16 has up to twice the size, and a byte order mark
 	if err != nil {
 		return "", err
 	}
 	decoded, err := Decode(raw)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", name, err)
+	}
+	if int64(len(decoded)) > limit {
+		return "", tooLarge(name, limit)
 	}
 	return decoded, nil
 }

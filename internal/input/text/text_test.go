@@ -57,16 +57,16 @@ func TestFile(t *testing.T) {
 	if err := os.WriteFile(name, []byte("\ufefffirst: blue\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := File(name); got != "first: blue\n" || err != nil {
+	if got, err := File(name, MaxFile); got != "first: blue\n" || err != nil {
 		t.Errorf("got %q, %v", got, err)
 	}
-	if _, err := File(name + "x"); !os.IsNotExist(err) {
+	if _, err := File(name+"x", MaxFile); !os.IsNotExist(err) {
 		t.Errorf("a file that does not exist: %v", err)
 	}
 	if err := os.WriteFile(name, []byte("PK\x03\x04"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := File(name); err == nil || !strings.HasPrefix(err.Error(), name+": is a zip archive") {
+	if _, err := File(name, MaxFile); err == nil || !strings.HasPrefix(err.Error(), name+": is a zip archive") {
 		t.Errorf("an archive: %v", err)
 	}
 }
@@ -86,5 +86,21 @@ func TestReader(t *testing.T) {
 	}
 	if _, err := io.ReadAll(Reader(strings.NewReader("{}\n\xcf\xc8\n"))); !errors.Is(err, errNotUTF8) {
 		t.Errorf("GBK: got %v, want %v", err, errNotUTF8)
+	}
+}
+
+func TestFileLimit(t *testing.T) {
+	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String("12345678")
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := filepath.Join(t.TempDir(), "file")
+	for content, fits := range map[string]bool{"12345678": true, wide: true, "123456789": false, strings.Repeat("\x00", 100): false} {
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := File(name, 8); (err == nil) != fits || !fits && !strings.HasSuffix(err.Error(), "larger than the limit of 8 bytes") {
+			t.Errorf("%q: got %v, want that it fits: %v", content, err, fits)
+		}
 	}
 }

@@ -1,0 +1,26 @@
+package fields
+
+import (
+	"slices"
+
+	"gopkg.in/yaml.v3"
+)
+
+// maxKeys is the number of keys of a mapping that the YAML reader gets at once.
+const maxKeys = 64
+
+// decodeInParts decodes a tree. The YAML reader compares all pairs of keys in a mapping, which takes
+// quadratic time. The keys of the large mappings are known to be unique, so the reader gets each of
+// them as a merge of small mappings. The tree is unchanged afterwards.
+func decodeInParts(root *yaml.Node, into any, large []*yaml.Node) error {
+	for _, n := range large {
+		parts := &yaml.Node{Kind: yaml.SequenceNode}
+		for entries := range slices.Chunk(n.Content, 2*maxKeys) {
+			parts.Content = append(parts.Content, &yaml.Node{Kind: yaml.MappingNode, Content: entries})
+		}
+		whole := n.Content
+		defer func() { n.Content = whole }()
+		n.Content = []*yaml.Node{{Kind: yaml.ScalarNode, Tag: "!!merge", Value: "<<"}, parts}
+	}
+	return root.Decode(into)
+}
