@@ -37,7 +37,7 @@ var exitCodes = []string{
 	exitRefused:  "a rule forbids the step; nothing was published",
 	exitConflict: "another change was published at the same time; check it and run the command again",
 	exitDrained:  "the colour is not drained, or its certificate was revoked",
-	exitLint:     "lint or check-traces has found a problem",
+	exitLint:     "lint, check-traces or notify test has found a problem",
 	exitHook:     "done, but the command of --on-publish has failed",
 	exitGoesOn:   "the release is running",
 	exitPerson:   "the release needs a person: it waits, is paused, has failed or was aborted, or no process runs it",

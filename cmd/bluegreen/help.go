@@ -63,7 +63,7 @@ func (a *app) addCommands(root *cobra.Command) {
 		{"work", "Messages and jobs:", []*cobra.Command{a.mqCommand(), a.jobCommand(), a.lineCommand()}},
 		{setUpGroup, "Set up:", []*cobra.Command{
 			a.channelCommand(), a.settingsCommand(), a.registryCommand(), a.agentCommand(), a.repairCommand(), a.hookCommand(), a.tokenCommand(),
-			a.devCommand(), a.versionCommand(),
+			a.notifyCommand(), a.devCommand(), a.versionCommand(),
 		}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.id, Title: group.title})

@@ -21,7 +21,7 @@ const (
 	HeaderSignature = "Bluegreen-Signature" // sha256=HEX
 )
 
-// Message is the body of a request.
+// Message is the body of a request in the format [plan.JSON], and the content of a chat message.
 type Message struct {
 	APIVersion string     `json:"apiVersion"`
 	ID         string     `json:"id"` // the same if it is sent again
@@ -35,6 +35,8 @@ type Message struct {
 	Status     string     `json:"status"`          // of the release, after the event
 	Why        string     `json:"why,omitempty"`
 	Note       string     `json:"note,omitempty"` // from the plan
+	Next       string     `json:"next,omitempty"` // what an operator can do now; empty: the release needs none
+	Link       string     `json:"link,omitempty"` // page of the channel; set if the receiver has [plan.Notify.Panel]
 	Text       string     `json:"text"`           // a summary in one line
 	// Health is the last verdict of the gate health; "" if the new code has had no traffic yet.
 	Health string `json:"health,omitempty"`

@@ -1,15 +1,10 @@
 package notify
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"net/url"
-	"strconv"
 	"sync"
 	"time"
 
@@ -30,6 +25,8 @@ const (
 	maxPause   = 30 * time.Second
 	// maxAnswer is the number of bytes of a response that are read.
 	maxAnswer = 64 << 10
+	// maxShownAnswer is the number of bytes of a response in an error.
+	maxShownAnswer = 300
 )
 
 // Sender sends messages to all receivers in a plan. Its methods are safe for concurrent use. Create
@@ -43,14 +40,6 @@ type Sender struct {
 
 	mu     sync.RWMutex
 	closed bool
-}
-
-type hook struct {
-	plan.Notify
-	host   string
-	header http.Header
-	secret string
-	queue  chan Message
 }
 
 // Option configures a [Sender].
@@ -103,30 +92,10 @@ func Open(to []plan.Notify, lookup func(name string) (string, bool), opts ...Opt
 	return s, errors.Join(problems...)
 }
 
-func newHook(n plan.Notify, lookup func(string) (string, bool)) (*hook, error) {
-	u, err := url.Parse(n.URL)
-	if err != nil {
-		return nil, fmt.Errorf("url: %w", err)
-	}
-	h := &hook{Notify: n, host: u.Host, header: http.Header{}, queue: make(chan Message, QueueSize)}
-	for name, variable := range n.HeadersFromEnv {
-		value, ok := lookup(variable)
-		if !ok {
-			return nil, fmt.Errorf("headersFromEnv.%s: the variable %s is not set", name, variable)
-		}
-		h.header.Set(name, value)
-	}
-	if n.SecretFromEnv != "" {
-		if h.secret, _ = lookup(n.SecretFromEnv); h.secret == "" {
-			return nil, fmt.Errorf("secretFromEnv: the variable %s is not set", n.SecretFromEnv)
-		}
-	}
-	return h, nil
-}
-
 var (
-	errQueue  = errors.New("too many messages wait")
-	errClosed = errors.New("the sender was closed before")
+	errQueue   = errors.New("too many messages wait")
+	errCrowded = errors.New("skipped, because the chat accepts only a few messages a minute: leave step-begun and step-ended out of events")
+	errClosed  = errors.New("the sender was closed before")
 )
 
 // Send puts a message into the queue of each receiver that wants the event.
@@ -138,13 +107,13 @@ func (s *Sender) Send(m Message) {
 			continue
 		}
 		if s.closed {
-			s.failed(m, h.host, errClosed)
+			s.failed(m, h.url.Host, errClosed)
 			continue
 		}
 		select {
 		case h.queue <- m:
 		default:
-			s.failed(m, h.host, errQueue)
+			s.failed(m, h.url.Host, errQueue)
 		}
 	}
 }
@@ -174,30 +143,30 @@ func (s *Sender) Close(ctx context.Context) {
 func (s *Sender) serve(ctx context.Context, h *hook) {
 	for m := range h.queue {
 		if err := s.deliver(ctx, h, m); err != nil {
-			s.failed(m, h.host, err)
+			s.failed(m, h.url.Host, err)
 		}
 	}
 }
 
-// permanentError is a failure that a retry cannot fix.
-type permanentError struct{ error }
-
 // deliver sends a message and retries until the server accepts it or a retry cannot help.
 func (s *Sender) deliver(ctx context.Context, h *hook, m Message) error {
-	body, err := json.Marshal(m)
-	if err != nil {
-		return err
+	if h.isCrowded(m, time.Now()) {
+		return errCrowded
 	}
 	wait := firstPause
 	for i := 1; ; i++ {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if err = s.post(ctx, h, m, body); err == nil {
+		answer, err := h.post(ctx, s.client, m)
+		if err == nil {
 			return nil
 		}
-		if permanent, ok := errors.AsType[permanentError](err); ok {
-			return permanent.error
+		if answer != "" {
+			err = fmt.Errorf("%w; answer: %s", err, answer)
+		}
+		if _, isPermanent := errors.AsType[permanentError](err); isPermanent {
+			return err
 		}
 		if i == Attempts {
 			return fmt.Errorf("after %d attempts: %w", i, err)
@@ -211,36 +180,4 @@ func (s *Sender) deliver(ctx context.Context, h *hook, m Message) error {
 		}
 		wait = min(2*wait, maxPause)
 	}
-}
-
-func (s *Sender) post(ctx context.Context, h *hook, m Message, body []byte) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, h.URL, bytes.NewReader(body))
-	if err != nil {
-		return permanentError{err}
-	}
-	req.Header = h.header.Clone()
-	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(HeaderID, m.ID)
-	req.Header.Set(HeaderEvent, string(m.Event))
-	if h.secret != "" {
-		stamp := strconv.FormatInt(time.Now().Unix(), 10)
-		req.Header.Set(HeaderTimestamp, stamp)
-		req.Header.Set(HeaderSignature, sign(h.secret, stamp, body))
-	}
-	resp, err := s.client.Do(req)
-	if err != nil {
-		if wrapped, ok := errors.AsType[*url.Error](err); ok {
-			err = wrapped.Err // without the URL
-		}
-		return err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, maxAnswer)) // so that the connection can be reused
-	switch code := resp.StatusCode; {
-	case code/100 == 2:
-		return nil
-	case code/100 == 5, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout:
-		return errors.New(resp.Status)
-	}
-	return permanentError{errors.New(resp.Status)}
 }

@@ -7,13 +7,22 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
 // Notify is a receiver of the release's events over HTTP. Package notify defines the messages. A
 // failed delivery does not affect the release.
 type Notify struct {
-	// URL receives a POST request with JSON.
-	URL string `yaml:"url" json:"url"`
+	// URL receives a POST request with JSON. Either URL or URLFromEnv is set.
+	URL string `yaml:"url,omitempty" json:"url"`
+	// URLFromEnv is the environment variable that contains the URL. The URL of a chat robot is its
+	// secret, and a plan is not.
+	URLFromEnv string `yaml:"urlFromEnv,omitempty" json:"urlFromEnv,omitempty"`
+	// Format is the format of the requests; empty: the one that the URL shows, otherwise [JSON].
+	Format Format `yaml:"format,omitempty" json:"format,omitempty" input:"name"`
+	// Panel is the URL at which people reach the panel. Messages link to it; empty: they have no link.
+	Panel string `yaml:"panel,omitempty" json:"panel,omitempty"`
 	// Events lists the events to send; empty: all.
 	Events []Event `yaml:"events,omitempty" json:"events,omitempty"`
 	// HeadersFromEnv maps a header to the environment variable that contains its value. Header
@@ -23,6 +32,21 @@ type Notify struct {
 	// messages are not signed.
 	SecretFromEnv string `yaml:"secretFromEnv,omitempty" json:"secretFromEnv,omitempty"`
 }
+
+// Format is the format of the requests to a [Notify].
+type Format string
+
+// The formats of requests.
+const (
+	JSON     Format = "json"     // the fields of the event, for programs
+	DingTalk Format = "dingtalk" // for a custom robot of DingTalk
+	Feishu   Format = "feishu"   // for a custom bot of Feishu or Lark
+	WeCom    Format = "wecom"    // for a group robot of WeCom
+	Slack    Format = "slack"    // for an incoming webhook of Slack
+)
+
+// Formats lists all formats.
+var Formats = []Format{JSON, DingTalk, Feishu, WeCom, Slack}
 
 // Event is the kind of an event in a release that can be sent to a [Notify].
 type Event string
@@ -51,11 +75,29 @@ var (
 	variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 )
 
+// maxPanelURL is the maximum length of the panel's URL, in bytes. The link must fit into a chat
+// message.
+const maxPanelURL = 200
+
+func isReceiverURL(text string) bool {
+	u, err := url.Parse(text)
+	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
+}
+
 func (n *Notify) validate(v *problems, field string) {
-	u, err := url.Parse(n.URL)
-	v.check(err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "", field+".url", "%q is not an HTTP URL", n.URL)
+	if n.URLFromEnv == "" {
+		v.check(isReceiverURL(n.URL), field+".url", "%q is not an HTTP URL; urlFromEnv reads the URL from an environment variable", n.URL)
+	} else {
+		v.check(n.URL == "", field+".url", "the receiver also has urlFromEnv: remove one of them")
+		// The error omits the value, which may be the secret URL.
+		v.check(variableName.MatchString(n.URLFromEnv), field+".urlFromEnv", "want the name of an environment variable, such as CHAT_URL")
+	}
+	v.check(n.Format == "" || slices.Contains(Formats, n.Format), field+".format", "%v", value.Unknown(string(n.Format), "is not a format", texts(Formats)...))
+	v.check(n.SecretFromEnv == "" || n.Format != WeCom && n.Format != Slack, field+".secretFromEnv", "%s has no signatures: remove the field", n.Format)
+	v.check(n.Panel == "" || isReceiverURL(n.Panel) && len(n.Panel) <= maxPanelURL && !strings.ContainsAny(n.Panel, " <>?#@"), field+".panel",
+		"%q is not the address of a panel: want one such as https://release.example, of at most %d bytes", n.Panel, maxPanelURL)
 	for i, e := range n.Events {
-		v.check(slices.Contains(Events, e), fmt.Sprintf("%s.events[%d]", field, i), "%q is no event (want %s)", e, eventNames())
+		v.check(slices.Contains(Events, e), fmt.Sprintf("%s.events[%d]", field, i), "%q is no event (want %s)", e, strings.Join(texts(Events), ", "))
 	}
 	for name, variable := range n.HeadersFromEnv {
 		where := field + ".headersFromEnv." + name
@@ -65,10 +107,9 @@ func (n *Notify) validate(v *problems, field string) {
 	v.check(n.SecretFromEnv == "" || variableName.MatchString(n.SecretFromEnv), field+".secretFromEnv", "%q is not the name of an environment variable", n.SecretFromEnv)
 }
 
-func eventNames() string {
-	var names []string
-	for _, e := range Events {
-		names = append(names, string(e))
+func texts[T ~string](all []T) (names []string) {
+	for _, name := range all {
+		names = append(names, string(name))
 	}
-	return strings.Join(names, ", ")
+	return names
 }

@@ -38,9 +38,9 @@ func phases() []string {
 	return []string{string(plan.Draining), string(plan.Ramping), string(plan.Verifying), string(plan.Balancing), string(plan.Returning)}
 }
 
-func events() (names []string) {
-	for _, e := range plan.Events {
-		names = append(names, string(e))
+func namesOf[T ~string](all []T) (names []string) {
+	for _, name := range all {
+		names = append(names, string(name))
 	}
 	return names
 }
@@ -199,9 +199,12 @@ var sections = []section{
 		"prometheus": {"as of a gate", nil, "{address: \"http://prometheus:9090\", query: up, min: 1}", nil},
 		"errorLogs":  {"as of a gate", nil, "{max: 5}", nil},
 	}},
-	{"Notify", "", reflect.TypeFor[plan.Notify](), map[string]about{
-		"url":            {"gets a POST with JSON", required, "https://chat.example/hooks/42", nil},
-		"events":         {"events to send", "all", "[aborted, finished]", events()},
+	{"Notify", "Exactly one of `url` and `urlFromEnv`: [notifications](notifications.md).", reflect.TypeFor[plan.Notify](), map[string]about{
+		"url":            {"gets a POST with JSON", nil, "https://chat.example/hooks/42", nil},
+		"urlFromEnv":     {"variable with the URL", nil, "CHAT_URL", nil},
+		"format":         {"format of the requests", "by the URL, else `json`", "dingtalk", namesOf(plan.Formats)},
+		"panel":          {"address of the panel, for a link in each message", "no link", "https://release.example", nil},
+		"events":         {"events to send", "all", "[aborted, finished]", namesOf(plan.Events)},
 		"headersFromEnv": {"headers, each with the variable that has its value", nil, "{Authorization: CHAT_TOKEN}", nil},
 		"secretFromEnv":  {"variable with the secret that signs the message", "not signed", "CHAT_SECRET", nil},
 	}},

@@ -1,0 +1,34 @@
+package main
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+func TestNotifyTest(t *testing.T) {
+	robot := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer := `{"errcode":93000,"errmsg":"invalid webhook url"}`
+		if body, _ := io.ReadAll(r.Body); r.URL.Query().Get("key") == "right" && strings.Contains(string(body), `"msgtype":"text"`) {
+			answer = `{"errcode":0,"errmsg":"ok"}`
+		}
+		_, _ = io.WriteString(w, answer)
+	}))
+	defer robot.Close()
+	withRobot := file(t, "robot.yaml", manualPlan+"notify: [{urlFromEnv: CHAT_URL}]\n")
+	for _, tt := range []struct {
+		key, line string
+		exit      int
+		want      string
+	}{
+		{"right", withRobot, exitOK, "): delivered\n  answer: 200 OK {\"errcode\":0"},
+		{"wrong", withRobot, exitLint, "): not delivered: refused with code 93000: copy the URL of the robot again\n  answer: 200 OK {\"errcode\":93000"},
+		{"wrong", withRobot + " -o json", exitLint, `"format": "wecom"`},
+		{"right", file(t, "none.yaml", manualPlan), exitUsage, "has no receivers"},
+	} {
+		t.Setenv("CHAT_URL", robot.URL+"/cgi-bin/webhook/send?key="+tt.key)
+		(&testCLI{t: t}).fails("notify test "+tt.line, tt.exit, tt.want)
+	}
+}

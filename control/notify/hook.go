@@ -1,0 +1,158 @@
+package notify
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+)
+
+// hook is one receiver. Its URL can be a secret, so errors contain only its host.
+type hook struct {
+	plan.Notify // with the detected format
+
+	url    *url.URL
+	chat   *chat // nil: the receiver gets the message as JSON
+	header http.Header
+	secret string
+	queue  chan Message
+	recent []time.Time // of the requests to a chat in the last minute
+}
+
+func newHook(n plan.Notify, lookup func(string) (string, bool)) (*hook, error) {
+	field, address := "url", n.URL
+	if n.URLFromEnv != "" {
+		field = "urlFromEnv: the variable " + n.URLFromEnv
+		if address, _ = lookup(n.URLFromEnv); address == "" {
+			return nil, fmt.Errorf("%s is not set", field)
+		}
+	}
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+		return nil, fmt.Errorf("%s is not an HTTP URL: want the whole URL, beginning with https://", field)
+	}
+	if n.Format == "" {
+		n.Format = formatAt(u)
+	}
+	h := &hook{Notify: n, url: u, chat: chats[n.Format], header: http.Header{}, queue: make(chan Message, QueueSize)}
+	for name, variable := range n.HeadersFromEnv {
+		value, ok := lookup(variable)
+		if !ok {
+			return nil, fmt.Errorf("headersFromEnv.%s: the variable %s is not set", name, variable)
+		}
+		h.header.Set(name, value)
+	}
+	if n.SecretFromEnv != "" {
+		if h.secret, _ = lookup(n.SecretFromEnv); h.secret == "" {
+			return nil, fmt.Errorf("secretFromEnv: the variable %s is not set", n.SecretFromEnv)
+		}
+	}
+	return h, nil
+}
+
+// isCrowded reports whether a message about a step would use what a chat has left for more important
+// messages. A robot that exceeds its rate is blocked, by DingTalk for ten minutes.
+func (h *hook) isCrowded(m Message, now time.Time) bool {
+	h.recent = slices.DeleteFunc(h.recent, func(at time.Time) bool { return now.Sub(at) >= time.Minute })
+	return h.chat != nil && (m.Event == plan.StepBegun || m.Event == plan.StepEnded) && len(h.recent) >= h.chat.perMinute/2
+}
+
+// request returns the signed request for a message.
+func (h *hook) request(ctx context.Context, m Message, now time.Time) (*http.Request, error) {
+	if h.Panel != "" {
+		m.Link = strings.TrimSuffix(h.Panel, "/") + "/channels/" + url.PathEscape(m.Channel)
+	}
+	target, content := *h.url, any(m)
+	if h.chat != nil {
+		query := target.Query()
+		content = h.chat.body(h.chat.text(m), h.secret, now, query)
+		target.RawQuery = query.Encode()
+	}
+	body, err := json.Marshal(content)
+	if err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, target.String(), bytes.NewReader(body))
+	if err != nil {
+		return nil, withoutURL(err)
+	}
+	req.Header = h.header.Clone()
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set(HeaderID, m.ID)
+	req.Header.Set(HeaderEvent, string(m.Event))
+	if h.secret != "" && h.chat == nil {
+		stamp := strconv.FormatInt(now.Unix(), 10)
+		req.Header.Set(HeaderTimestamp, stamp)
+		req.Header.Set(HeaderSignature, sign(h.secret, stamp, body))
+	}
+	return req, nil
+}
+
+// permanentError is a failure that a retry cannot fix.
+type permanentError struct{ error }
+
+// post sends a message once. It returns the status and the beginning of the answer, without secrets.
+func (h *hook) post(ctx context.Context, client *http.Client, m Message) (answer string, err error) {
+	now := time.Now()
+	req, err := h.request(ctx, m, now)
+	if err != nil {
+		return "", permanentError{err}
+	}
+	h.recent = append(h.recent, now)
+	resp, err := client.Do(req)
+	if err != nil {
+		return "", withoutURL(err)
+	}
+	defer func() { _ = resp.Body.Close() }()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	answer = shorten(oneLine(resp.Status+" "+h.withoutSecrets(string(body))), maxShownAnswer)
+	switch code := resp.StatusCode; {
+	case code/100 == 2 && h.chat == nil:
+		return answer, robotRefusal(string(body))
+	case code/100 == 2 && err != nil:
+		return answer, err
+	case code/100 == 2:
+		return answer, h.chat.refusal(string(body))
+	case code/100 == 5, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout:
+		return answer, errors.New("the receiver is busy or has failed")
+	}
+	return answer, permanentError{errors.New("refused")}
+}
+
+func withoutURL(err error) error {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
+		return wrapped.Err
+	}
+	return err
+}
+
+// minSecret is the length from which a part of a request is taken for a secret, in bytes.
+const minSecret = 8
+
+// withoutSecrets hides the tokens of the request, which some receivers repeat in their answers.
+func (h *hook) withoutSecrets(answer string) string {
+	secrets := []string{h.secret, path.Base(h.url.Path)}
+	for _, values := range h.url.Query() {
+		secrets = append(secrets, values...)
+	}
+	for _, values := range h.header {
+		secrets = append(secrets, strings.Fields(strings.Join(values, " "))...)
+	}
+	for _, secret := range secrets {
+		if len(secret) >= minSecret {
+			answer = strings.ReplaceAll(answer, secret, "…")
+		}
+	}
+	return answer
+}

@@ -1,0 +1,43 @@
+package run
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+)
+
+// choices lists what an operator can do with a release that waits or has stopped.
+var choices = []struct {
+	input  Input
+	effect string
+}{
+	{Continue, "to continue"},
+	{Retry, "to try again"},
+	{Abort, "to return to the old code"},
+	{GiveUp, "to end with the old code"},
+}
+
+// nextAction returns what an operator can do after a change. It returns "" if the release needs no
+// operator, or has changed again since.
+func nextAction(rec *Record, c Change) string {
+	if c.Revision != rec.Log[len(rec.Log)-1].Revision || c.Status != Waiting && c.Status != Failed && c.Status != Aborted {
+		return ""
+	}
+	var commands []string
+	legal := rec.Legal()
+	for _, choice := range choices {
+		if slices.Contains(legal, choice.input) {
+			commands = append(commands, fmt.Sprintf("\"bluegreen %s %s\" %s", choice.input, rec.Channel, choice.effect))
+		}
+	}
+	first := "find the cause"
+	switch step := rec.Step(); {
+	case c.Status == Waiting && step.Kind == plan.Person:
+		first = step.String()
+	case c.Status == Waiting:
+		first = "check the services"
+	}
+	return fmt.Sprintf("%s, then run %s", first, strings.Join(commands, ", or "))
+}

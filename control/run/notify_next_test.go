@@ -1,0 +1,34 @@
+package run
+
+import (
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+)
+
+func TestNextAction(t *testing.T) {
+	for _, tt := range []struct {
+		phase  plan.Phase
+		status Status
+		want   string
+	}{
+		{plan.Deploying, Running, ""},
+		{plan.Deploying, Waiting, `deploy to blue by hand, then run "bluegreen promote checkout" to continue, or "bluegreen abort checkout" to return to the old code`},
+		{plan.Redeploying, Failed, `find the cause, then run "bluegreen retry checkout" to try again`},
+	} {
+		rec := begun(t, "")
+		rec.plan.Deploy = plan.Deploy{Manual: true}
+		rec.machine = New(rec.plan)
+		for rec.Step().Phase != tt.phase {
+			rec.State.At++
+		}
+		rec.State.Status = tt.status
+		rec.Log = []Change{{Revision: 1, Status: tt.status}, {Revision: 2, Status: tt.status}}
+		if got := messages(rec, Change{Revision: 2, Input: Done, Status: tt.status}, "")[0].Next; got != tt.want {
+			t.Errorf("%s, %s: got %s\nwant %s", tt.phase, tt.status, got, tt.want)
+		}
+		if got := nextAction(rec, rec.Log[0]); got != "" {
+			t.Errorf("%s, %s: got %s for an older change", tt.phase, tt.status, got)
+		}
+	}
+}
