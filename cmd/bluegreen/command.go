@@ -204,7 +204,7 @@ func (a *app) withStore(ctx context.Context, f func(s *store.Store, c *Connectio
 		if err := a.checkNamed(ctx, s); err != nil {
 			return err
 		}
-		return do(s, c)
+		return a.explainMissing(ctx, s, do(s, c))
 	}
 	if a.dryRun {
 		return errors.Join(a.rehearse(c, opts, f), c.close())

@@ -24,6 +24,9 @@ the commands to its last release. --diff compares each document with the previou
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
 				all, err := view.History(cmd.Context(), s, args[0])
+				if err == nil && len(all) == 0 { // a deleted channel still has a history
+					_, err = s.Document(cmd.Context(), args[0])
+				}
 				if err != nil {
 					return err
 				}

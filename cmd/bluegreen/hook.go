@@ -158,7 +158,8 @@ func (a *app) hookCommand() *cobra.Command {
 				}
 				ctx, cancel := context.WithTimeout(cmd.Context(), a.hooks.limit)
 				defer cancel()
-				return a.hooks.publish(ctx, a.streams.Err, published(doc.Channel))
+				result := map[string]any{"channel": doc.Name, "revision": doc.Revision}
+				return a.confirm(result, a.hooks.publish(ctx, a.streams.Err, published(doc.Channel)))
 			})
 		},
 	}

@@ -84,7 +84,7 @@ From now on, processes of the lane also consume its RocketMQ messages.`,
 				if err != nil {
 					fmt.Fprintf(a.streams.Err, "lane %s is open, but others may have its messages still: bluegreen mq lanes goes on\n", args[0])
 				}
-				return err
+				return a.confirm(map[string]any{"lane": args[0], "services": l.Services}, err)
 			})
 		},
 	}
@@ -190,7 +190,7 @@ If the command gives up, call it again. Delayed messages can take hours.`,
 					return err
 				}
 				fmt.Fprintf(a.streams.Err, "lane %s: no request is left in it; stop its processes\n", args[0])
-				return s.RemoveLane(cmd.Context(), args[0])
+				return a.confirm(map[string]any{"lane": args[0], "deleted": true}, s.RemoveLane(cmd.Context(), args[0]))
 			})
 		},
 	}
@@ -201,14 +201,15 @@ If the command gives up, call it again. Delayed messages can take hours.`,
 
 func (a *app) laneHeaderCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "header [NAME]", Short: "Show or set the header that selects a lane",
+		Use: "header [NAME]", Short: "Set or remove the header that selects a lane",
 		Long: `Header sets the HTTP header by which new requests select a lane. Processes also send it with
 outgoing requests, for proxies that route by it, such as Envoy. Any caller that can set the
 header can select a lane. Without a name the command removes the header.`,
 		Args: upTo(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
-				return s.SetLaneHeader(cmd.Context(), strings.Join(args, ""))
+				header := strings.Join(args, "")
+				return a.confirm(map[string]any{"header": header}, s.SetLaneHeader(cmd.Context(), header))
 			})
 		},
 	}

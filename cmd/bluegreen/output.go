@@ -29,6 +29,15 @@ func (a *app) machine() bool { return a.output == formJSON || a.output == formYA
 // decoders can read them one after the other; YAML needs a separator between documents.
 func (a *app) value(v any) error { return encode(a.streams.Out, a.output, v) }
 
+// confirm writes the result of a command that prints nothing as text. It returns err, and writes
+// nothing, if err is not nil.
+func (a *app) confirm(result any, err error) error {
+	if err != nil || !a.machine() {
+		return err
+	}
+	return a.value(result)
+}
+
 func encode(out io.Writer, form string, v any) error {
 	if form != formYAML {
 		enc := json.NewEncoder(out)

@@ -3,8 +3,10 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
 )
 
 func TestDidYouMean(t *testing.T) {
@@ -170,4 +173,39 @@ func TestHealthyAnswers(t *testing.T) {
 		cancel()
 		<-apply
 	})
+}
+
+// Commands that print little or nothing as text still print one value with -o json.
+func TestJSONOfQuietCommands(t *testing.T) {
+	key := filepath.Join(t.TempDir(), "pass.key")
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		<-time.After(time.Minute)
+		d.must("channel create checkout --services order,payment")
+		for _, tt := range [][2]string{
+			{"pass key " + key, "publicKey"}, {"lane set f1 order", "services"}, {"lane header x-lane", "header"}, {"lane end f1", "deleted"},
+			{"hook checkout --on-publish true", "revision"},
+		} {
+			var got map[string]any
+			if out := d.must(tt[0] + " -o json"); json.Unmarshal([]byte(out), &got) != nil || got[tt[1]] == nil {
+				t.Errorf("%s: got %q, want an object with %s", tt[0], out, tt[1])
+			}
+		}
+	})
+}
+
+func TestMistypedChannel(t *testing.T) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		d.must("channel create checkout --services order")
+		for _, command := range []string{"abort", "status", "pause", "run", "history", "get", "gray get"} {
+			d.fails(command+" chekout", exitError, "channel chekout: no such channel; did you mean checkout?")
+		}
+		d.fails("status billing", exitError, "no such channel", "bluegreen channel list")
+		d.fails("status checkout", exitError, "channel checkout: no release")
+	})
+}
+
+func TestWarningWithoutChannel(t *testing.T) {
+	if got := (store.Warned{Text: "index: trying again"}).String(); got != "warning: index: trying again" {
+		t.Errorf("got %q", got)
+	}
 }

@@ -28,7 +28,7 @@ func (a *app) passCommand() *cobra.Command {
 	cmd.AddCommand(
 		&cobra.Command{
 			Use: "key FILE", Short: "Create the key that signs passes", Args: args("FILE"),
-			RunE: func(_ *cobra.Command, args []string) error { return newPassKey(args[0]) },
+			RunE: func(_ *cobra.Command, args []string) error { return a.createPassKey(args[0]) },
 		},
 		a.passIssueCommand(),
 		a.waits.add(&cobra.Command{
@@ -93,12 +93,27 @@ until it expires; close, abort and zero end it, too. The history names all admit
 	return a.waits.add(cmd)
 }
 
-// newPassKey writes a new key to a file. The file must not exist yet.
-func newPassKey(file string) error {
-	_, key, err := ed25519.GenerateKey(rand.Reader)
+// createPassKey writes a new key to a file and prints its public part.
+func (a *app) createPassKey(file string) error {
+	public, key, err := ed25519.GenerateKey(rand.Reader)
+	if err == nil {
+		err = writePassKey(file, key)
+	}
 	if err != nil {
 		return err
 	}
+	if a.machine() {
+		return a.value(struct {
+			File      string `json:"file"`
+			PublicKey string `json:"publicKey"`
+		}{file, base64.StdEncoding.EncodeToString(public)})
+	}
+	a.printf("wrote a new key to %s; keep the file secret\n", file)
+	return nil
+}
+
+// writePassKey writes a key to a file. The file must not exist yet.
+func writePassKey(file string, key ed25519.PrivateKey) error {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return err

@@ -174,7 +174,12 @@ func (e Revoked) String() string {
 }
 
 // String implements [fmt.Stringer].
-func (e Warned) String() string { return fmt.Sprintf("%s: warning: %s", e.Channel, e.Text) }
+func (e Warned) String() string {
+	if e.Channel == "" { // the warning is about another document
+		return "warning: " + e.Text
+	}
+	return fmt.Sprintf("%s: warning: %s", e.Channel, e.Text)
+}
 
 // maxBlockersInEvent keeps the text of an event on one readable line.
 const maxBlockersInEvent = 4
