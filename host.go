@@ -28,6 +28,7 @@ func (h host) FoundNacos(found nacos.Config) (nacos.Config, error) {
 	if err := h.app.rules.open(found); err != nil {
 		return found, err
 	}
+	found.RAM = h.app.rules.config.RAM // the identity of the process is the same for each Nacos
 	if c := h.app.rules.config; cmp.Or(c.Address, c.Endpoint) == cmp.Or(found.Address, found.Endpoint) {
 		found.TLS, found.Scheme = c.TLS, c.Scheme
 	}

@@ -147,7 +147,7 @@ func (s *Server) Control(requestType string, fn func(Request) (handled bool, err
 		return
 	}
 	s.nacos.Control(requestType, func(r nacoswire.Request) (bool, error) {
-		return fn(Request{Type: r.Type, Conn: newConn(r.Conn), Body: r.Body})
+		return fn(Request{Type: r.Type, Conn: newConn(r.Conn), Body: r.Body, Headers: r.Headers})
 	})
 }
 

@@ -60,6 +60,8 @@ type Request struct {
 	Conn Conn
 	// Body is the JSON of the request. It must not be changed.
 	Body []byte
+	// Headers contains the headers of the request, such as its signature. It must not be changed.
+	Headers map[string]string
 }
 
 // The values of Write.Type.

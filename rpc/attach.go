@@ -114,7 +114,7 @@ func (f *finder) find(url *common.URL) error {
 	if err != nil {
 		return err
 	}
-	r.TLS, r.Scheme = c.TLS, c.Scheme
+	r.TLS, r.Scheme, r.RAM = c.TLS, c.Scheme, c.RAM
 	if err := f.in.own(r, nil); err != nil {
 		return err
 	}

@@ -42,6 +42,8 @@ type Registry struct {
 	AccessKey, SecretKey string
 	Endpoint             string        // address server, used instead of Address; Install waits up to 2 minutes for it
 	Timeout              time.Duration // of a request; 0: 10 s
+	// RAM enables the temporary credentials and roles of Alibaba Cloud, like the setting of sdk/nacos.
+	RAM *nacosconstant.RamConfig
 	// TLS is checked when Install is called, like the TLS setting of sdk/nacos.
 	TLS    nacosconstant.TLSConfig
 	Scheme string // scheme of the HTTP port, which is used for the login: http or https; "": https with TLS, else http
@@ -137,6 +139,10 @@ func (r Registry) config(location string) ([]nacosconstant.ServerConfig, nacosco
 	if err != nil {
 		return nil, nacosconstant.ClientConfig{}, err
 	}
+	ram, err := naming.CompleteRAM(r.RAM, r.AccessKey)
+	if err != nil {
+		return nil, nacosconstant.ClientConfig{}, fmt.Errorf("RAM: %w", err)
+	}
 	path := nacosconstant.DEFAULT_CONTEXT_PATH // WithPath turns "" into "/", where Nacos has no login
 	if host, rest, ok := strings.Cut(location, "/"); ok {
 		location, path = host, "/"+rest
@@ -163,7 +169,7 @@ func (r Registry) config(location string) ([]nacosconstant.ServerConfig, nacosco
 	// TLS applies to this client only. dubbo-go's metadata report and configuration centre have
 	// connections of their own, for which only the environment variables of nacos-sdk-go can enable
 	// TLS.
-	cfg.TLSCfg = secure.TLS
+	cfg.TLSCfg, cfg.RamConfig = secure.TLS, ram
 	cfg.ContextPath = path // for the servers from an address server
 	for i := range servers {
 		servers[i].Scheme = secure.Scheme

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	nacosconstant "github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 )
 
 func TestWaitForTheAddressServerEnds(t *testing.T) {
@@ -32,5 +34,14 @@ func TestContextPathOfRegistry(t *testing.T) {
 				t.Errorf("%s: context path %q, want %q", address, s.ContextPath, want)
 			}
 		}
+	}
+}
+
+// The connection that dubbo-go uses gets the temporary credentials. The test creates no client.
+func TestRegistryWithRAM(t *testing.T) {
+	t.Setenv("ALIBABA_CLOUD_ROLE_ARN", "")
+	_, cfg, err := Registry{AccessKey: "key", SecretKey: "secret", RAM: &nacosconstant.RamConfig{SecurityToken: "token"}}.config("127.0.0.1:8848")
+	if err != nil || cfg.AccessKey != "key" || cfg.RamConfig == nil || cfg.RamConfig.SecurityToken != "token" {
+		t.Errorf("got key %q, %+v, %v", cfg.AccessKey, cfg.RamConfig, err)
 	}
 }

@@ -27,6 +27,7 @@ Environment (flags win; the processes of the release read the same variables):
   BLUE_GREEN_NACOS_GROUP         group of rules and reports
   BLUE_GREEN_NACOS_USERNAME      user, with _PASSWORD
   BLUE_GREEN_NACOS_ACCESS_KEY    access key, with _SECRET_KEY
+  BLUE_GREEN_NACOS_RAM           true: credentials or role from ALIBABA_CLOUD_*
   BLUE_GREEN_NACOS_TLS           true or false, with _TLS_CA, _TLS_CERT, _TLS_KEY, _TLS_INSECURE
   BLUE_GREEN_NACOS_SCHEME        of the HTTP port: http or https
   BLUE_GREEN_NACOS_CONTEXT_PATH  of the HTTP port

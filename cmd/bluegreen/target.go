@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/address"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -65,6 +67,7 @@ var nacosFlags = []struct {
 	{name: "password", variable: nacos.EnvPassword, usage: "password (better: " + nacos.EnvPassword + ")"},
 	{name: "access-key", variable: nacos.EnvAccessKey, usage: "access key"},
 	{name: "secret-key", variable: nacos.EnvSecretKey, usage: "secret key (better: " + nacos.EnvSecretKey + ")"},
+	{name: "ram", variable: nacos.EnvRAM, usage: "use Alibaba Cloud's temporary credentials or role, from the variables ALIBABA_CLOUD_*", bool: true},
 	{name: "tls", variable: nacos.EnvTLS, usage: "speak TLS; implied by the other TLS flags", bool: true},
 	{name: "tls-ca", variable: nacos.EnvTLSCA, usage: "file of the CA of the servers' certificates"},
 	{name: "tls-cert", variable: nacos.EnvTLSCert, usage: "file of the own certificate"},
@@ -191,8 +194,16 @@ func (t Target) admin(addresses string) (*guard.Admin, error) {
 		}
 		urls[i] = cmp.Or(server.Scheme, scheme) + "://" + server.HostPort(defaultAdminPort) + path
 	}
+	ram, err := naming.CompleteRAM(c.RAM, c.AccessKey)
+	if err != nil {
+		return nil, usageError{err}
+	}
+	sign, err := naming.Signer(constant.ClientConfig{NamespaceId: c.Namespace, AccessKey: c.AccessKey, SecretKey: c.SecretKey, RamConfig: ram})
+	if err != nil {
+		return nil, fmt.Errorf("credentials for the admin API: %w", err)
+	}
 	api, err := guard.NewAdmin(guard.AdminConfig{
-		Addresses: urls, Namespace: c.Namespace, Username: c.Username, Password: c.Password, Client: client,
+		Addresses: urls, Namespace: c.Namespace, Username: c.Username, Password: c.Password, Sign: sign, Client: client,
 	})
 	if err != nil {
 		return nil, usageError{err}

@@ -26,6 +26,9 @@ type AdminConfig struct {
 	// Username and Password are used for the login, if Nacos requires one. The user needs the admin
 	// role.
 	Username, Password string
+	// Sign returns additional headers for a request about a service, such as the signature that a cloud
+	// provider requires. It may be nil, and is called concurrently.
+	Sign func(group, service string) map[string]string
 	// Client sends the requests; nil means a client with a timeout of 5 s.
 	Client *http.Client
 }
@@ -200,6 +203,11 @@ func (a *Admin) ask(ctx context.Context, method, base, path string, v url.Values
 	}
 	if body != "" {
 		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	}
+	if a.cfg.Sign != nil {
+		for name, value := range a.cfg.Sign(v.Get("groupName"), v.Get("serviceName")) {
+			req.Header.Set(name, value)
+		}
 	}
 	a.mu.Lock()
 	token := a.token

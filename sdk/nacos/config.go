@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/input/address"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -42,6 +43,10 @@ type Config struct {
 	Username, Password string
 	// AccessKey and SecretKey sign requests, as some cloud providers require.
 	AccessKey, SecretKey string
+	// RAM enables the temporary credentials and roles of Alibaba Cloud. nacos-sdk-go takes each empty
+	// field from its variable, such as ALIBABA_CLOUD_SECURITY_TOKEN, so an empty value is enough. With
+	// nil, only permanent keys work.
+	RAM *constant.RamConfig
 	// ContextPath is the path of the server's HTTP API; empty is /nacos.
 	ContextPath string
 	// Scheme is http or https. It applies to the HTTP port, which is used for the login. If it is
@@ -123,6 +128,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if err := c.checkLogin(); err != nil {
 		return c, err
+	}
+	if c.RAM, err = naming.CompleteRAM(c.RAM, c.AccessKey); err != nil {
+		return c, &ConfigError{Field: "RAM", Err: err}
 	}
 	return c.withTLS()
 }
@@ -219,7 +227,7 @@ func (c Config) ClientParam(dir string) (vo.NacosClientParam, error) {
 func (c Config) client(dir string) constant.ClientConfig {
 	return constant.ClientConfig{
 		TimeoutMs: uint64(c.Timeout.Milliseconds()), NamespaceId: c.Namespace, Endpoint: c.Endpoint,
-		AccessKey: c.AccessKey, SecretKey: c.SecretKey, Username: c.Username, Password: c.Password,
+		AccessKey: c.AccessKey, SecretKey: c.SecretKey, RamConfig: c.RAM, Username: c.Username, Password: c.Password,
 		ContextPath: c.ContextPath, CacheDir: dir, LogDir: c.LogDir, LogLevel: "warn", TLSCfg: c.TLS,
 		DisableUseSnapShot: true, NotLoadCacheAtStart: true, UpdateCacheWhenEmpty: true, UpdateThreadNum: 1,
 	}

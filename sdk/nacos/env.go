@@ -4,6 +4,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
@@ -17,6 +19,7 @@ const (
 	EnvPassword    = "BLUE_GREEN_NACOS_PASSWORD"     //nolint:gosec // Config.Password; the name of a variable, no secret
 	EnvAccessKey   = "BLUE_GREEN_NACOS_ACCESS_KEY"   // Config.AccessKey
 	EnvSecretKey   = "BLUE_GREEN_NACOS_SECRET_KEY"   //nolint:gosec // Config.SecretKey; the name of a variable, no secret
+	EnvRAM         = "BLUE_GREEN_NACOS_RAM"          // Config.RAM, true or false
 	EnvContextPath = "BLUE_GREEN_NACOS_CONTEXT_PATH" // Config.ContextPath
 	EnvScheme      = "BLUE_GREEN_NACOS_SCHEME"       // Config.Scheme
 	EnvTimeout     = "BLUE_GREEN_NACOS_TIMEOUT"      // Config.Timeout, such as 3s
@@ -55,6 +58,7 @@ func ConfigFrom(lookup func(name string) string, defaults Config) (Config, error
 	e.text("CacheDir", EnvCacheDir, &c.CacheDir)
 	e.text("LogDir", EnvLogDir, &c.LogDir)
 	e.duration("Timeout", EnvTimeout, &c.Timeout)
+	e.ram(&c)
 	e.tls(&c)
 	if e.err != nil {
 		return Config{}, e.err
@@ -120,6 +124,16 @@ func (e *environment) addresses(c *Config) {
 	a, b := e.text("Address", EnvAddress, &address), e.text("Endpoint", EnvEndpoint, &endpoint)
 	if a || b {
 		c.Address, c.Endpoint = address, endpoint
+	}
+}
+
+func (e *environment) ram(c *Config) {
+	var isEnabled bool
+	switch given := e.bool("RAM", EnvRAM, &isEnabled); {
+	case given && !isEnabled:
+		c.RAM = nil
+	case given && c.RAM == nil:
+		c.RAM = &constant.RamConfig{}
 	}
 }
 

@@ -28,7 +28,7 @@ const (
 
 func newWarnings(c Config) *warnings {
 	w := &warnings{to: c.Logger, last: map[string]time.Time{}}
-	for _, s := range []string{c.Password, c.SecretKey} {
+	for _, s := range []string{c.Password, c.SecretKey, c.securityToken()} {
 		if s != "" {
 			w.secrets = append(w.secrets, s)
 		}

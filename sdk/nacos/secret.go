@@ -3,6 +3,8 @@ package nacos
 import (
 	"fmt"
 	"log/slog"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/common/security"
 )
 
 const hidden = "***"
@@ -12,6 +14,14 @@ func hide(secret string) string {
 		return ""
 	}
 	return hidden
+}
+
+// securityToken returns the token of temporary credentials; "" if there is none.
+func (c Config) securityToken() string {
+	if c.RAM == nil {
+		return ""
+	}
+	return security.GetNacosProperties(c.RAM.SecurityToken, security.SECURITY_TOKEN_KEY)
 }
 
 // String returns the configuration without its secrets.

@@ -16,6 +16,8 @@ type Request struct {
 	Conn Conn
 	// Body is the JSON of the request. It must not be changed.
 	Body []byte
+	// Headers contains the headers of the request, such as its signature. It must not be changed.
+	Headers map[string]string
 }
 
 // ErrForbidden makes the server answer as Nacos does for a user without permission: with the answer

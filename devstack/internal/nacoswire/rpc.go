@@ -90,7 +90,7 @@ func (s *Server) Request(ctx context.Context, p *nacosgrpc.Payload) (*nacosgrpc.
 	}
 	c.touch()
 	typ, body := p.GetMetadata().GetType(), p.GetBody().GetValue()
-	a := s.answer(c, typ, body)
+	a := s.answer(c, typ, body, p.GetMetadata().GetHeaders())
 	if err := s.faults.stalled(ctx, s.ctx, typ); err != nil {
 		return nil, status.FromContextError(err).Err()
 	}
@@ -99,7 +99,7 @@ func (s *Server) Request(ctx context.Context, p *nacosgrpc.Payload) (*nacosgrpc.
 }
 
 // answer applies the faults and then handles the request.
-func (s *Server) answer(c *conn, typ string, body []byte) answer {
+func (s *Server) answer(c *conn, typ string, body []byte, headers map[string]string) answer {
 	if typ != typeServerCheck && !c.isReady() {
 		return errorAnswer(codeUnregister, "Connection is unregistered.")
 	}
@@ -112,7 +112,7 @@ func (s *Server) answer(c *conn, typ string, body []byte) answer {
 		h = handler{"ServerCheckResponse", (*Server).serverCheck}
 	}
 	write, isWrite := writeOf(c, typ, body)
-	a, replaced := s.applyFaults(c, typ, body, write, h)
+	a, replaced := s.applyFaults(c, typ, body, headers, write, h)
 	serve := func() (applied bool) {
 		if replaced {
 			return false
@@ -132,7 +132,7 @@ func (s *Server) answer(c *conn, typ string, body []byte) answer {
 }
 
 // applyFaults returns the answer of the fault that replaces the handler, if there is one.
-func (s *Server) applyFaults(c *conn, typ string, body []byte, w Write, h handler) (a answer, replaced bool) {
+func (s *Server) applyFaults(c *conn, typ string, body []byte, headers map[string]string, w Write, h handler) (a answer, replaced bool) {
 	if s.faults.failing(typ) {
 		if typ == typeServerCheck {
 			return plain(h.answers, failure(codeNotFound, "server is starting now, please try again later")), true
@@ -143,7 +143,7 @@ func (s *Server) applyFaults(c *conn, typ string, body []byte, w Write, h handle
 		return errorAnswer(codeUnregister, "Connection is unregistered."), true
 	}
 	if control := s.faults.control(typ); control != nil {
-		handled, err := control(Request{Type: typ, Conn: s.describe(c), Body: body})
+		handled, err := control(Request{Type: typ, Conn: s.describe(c), Body: body, Headers: headers})
 		if errors.Is(err, ErrForbidden) {
 			return plain(h.answers, failure(codeForbidden, err.Error())), true
 		}
