@@ -8,6 +8,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -27,16 +28,20 @@ const (
 // feelPulse checks whether Nacos is available, stores the time of an outage, and schedules the next
 // check.
 func (n *Naming) feelPulse() {
-	healthy := n.ServerHealthy()
+	healthy := naming.IsConnected(n.INamingClient)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !healthy {
+		if !n.isAway && !n.closed {
+			n.log.Warn("bluegreen: the registry is unreachable; calls use the last known instances")
+		}
 		n.away, n.isAway = time.Now(), true
 	} else {
 		if time.Since(n.away) < 2*pulse {
 			n.subs.hurry()
 		}
 		if n.isAway { // a write may wait for this
+			n.log.Info("bluegreen: the registry is reachable again")
 			n.isAway = false
 			n.outages++
 			n.poke()

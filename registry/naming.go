@@ -201,7 +201,7 @@ func (n *Naming) register(r *record) (bool, error) {
 // unreachable reports whether a write failed because the server was unreachable, and not because of
 // its content.
 func (n *Naming) unreachable(err error) bool {
-	return naming.IsConnectionError(err) || !n.ServerHealthy()
+	return naming.IsConnectionError(err) || !naming.IsConnected(n.INamingClient)
 }
 
 // send writes a record. The caller must hold n.write.

@@ -1,8 +1,11 @@
 package registry
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -126,5 +129,25 @@ func TestShorterDelayEndsALongerOne(t *testing.T) {
 		b.publish(quick)
 		b.after(2 * time.Millisecond)
 		b.want(true, 25, "25")
+	})
+}
+
+// An outage is logged when it begins and when it ends, however often the writes fail.
+func TestOutageIsLoggedOnce(t *testing.T) {
+	inBubble(t, split(1, 4, sdk.Full, sdk.Full), func(b *testProcess) {
+		var log bytes.Buffer
+		client := sdktest.NewClient(b.t, sdk.Identity{Service: "pricing"}, b.source, sdk.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+		p := &testProcess{t: b.t, fake: newFake(), source: b.source, client: client}
+		p.fake.fail = errors.New("connection refused")
+		p.naming = Decorate(p.fake, client)
+		p.register()
+		b.after(10 * time.Minute)
+		p.fake.set(func(f *fake) { f.fail = nil })
+		b.after(10 * time.Minute)
+		for _, text := range []string{"registry is unreachable", "registry write failed", "registry is reachable again", "registry write succeeded again"} {
+			if n := strings.Count(log.String(), text); n != 1 {
+				b.t.Errorf("%q is logged %d times, want once", text, n)
+			}
+		}
 	})
 }

@@ -46,6 +46,7 @@ type record struct {
 	held           bool      // stays enabled because the other colour has no live instance
 	drift          string    // the change by another client
 	repaired       bool      // the drift was already answered with a write
+	failures       []string  // the errors that were logged since the last successful write; only the loop uses them
 	edits          oldEdits
 	compared       bool // with the weights of other processes, since the last reconciliation
 }

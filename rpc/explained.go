@@ -9,6 +9,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
 // explained is a naming client that adds the address of the registry and the cause to the error of
@@ -30,6 +31,9 @@ func (e explained) explain(ok bool, err error) (bool, error) {
 	defer cancel()
 	return ok, fmt.Errorf("%s: %w", e.address, e.probe.Explain(ctx, err))
 }
+
+// ServerHealthy implements the naming client, without a request.
+func (e explained) ServerHealthy() bool { return naming.IsConnected(e.INamingClient) }
 
 // RegisterInstance implements the naming client.
 func (e explained) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) {

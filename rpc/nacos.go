@@ -79,10 +79,17 @@ func (r Registry) own(in *Installed, opts []registry.Option) (*registry.Naming, 
 		return nil, err
 	}
 	naming.BreakDeadlocks(entry.Client())
-	reader := registry.WithReader(func() (registry.Reader, error) { return naming.Open(servers, cfg) })
+	inner := entry.Client()
+	reader := registry.WithReader(func() (registry.Reader, error) {
+		c, err := naming.Open(servers, cfg)
+		if err == nil {
+			c.ReconnectAfter(func() bool { return naming.IsConnected(inner) })
+		}
+		return c, err
+	})
 	probe := nacosprobe.New(nacosprobe.Target{Servers: servers, TLS: cfg.TLSCfg, Username: cfg.Username, Password: cfg.Password})
 	client.OnShutdown(sdk.StopClients, "registry "+r.Address, func(context.Context) error { probe.Close(); return nil })
-	owner := registry.Decorate(explained{entry.Client(), r.Address, probe}, client, append([]registry.Option{reader}, opts...)...)
+	owner := registry.Decorate(explained{inner, r.Address, probe}, client, append([]registry.Option{reader}, opts...)...)
 	entry.SetClient(workaround.HideOutages(namingClient{
 		Naming: owner, classifier: &in.routers.classifier, check: in.refuseSimplified, weight: in.ownWeight,
 		listening: &workaround.Listening{Log: client.Logger()},

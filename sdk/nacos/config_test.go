@@ -165,3 +165,18 @@ func TestClientParam(t *testing.T) {
 		}
 	}
 }
+
+// An outage adds no warnings of nacos-sdk-go. At level debug, its retries are one line without a stack
+// trace.
+func TestWarningsInAnOutage(t *testing.T) {
+	var b bytes.Buffer
+	w := newWarnings(Config{Logger: slog.New(slog.NewTextHandler(&b, &slog.HandlerOptions{Level: slog.LevelDebug}))})
+	for i := range 100 {
+		w.Errorf("Send request fail, request=BatchInstanceRequest, body={\"seq\":%d}, retryTimes=%d, error=client not connected\nrpc.Request\n\trpc_client.go:1\n", i, i%3)
+		w.Errorf("login in err:Post \"http://nacos\": read tcp 10.0.0.1:%d->10.0.0.2:8848: read: connection reset by peer", 40000+i)
+		w.Errorf("connectionId %d request stream error, switch server, error=EOF", i)
+	}
+	if got := b.String(); strings.Count(got, "\n") != 3 || strings.Count(got, "level=DEBUG") != 3 || strings.Contains(got, "rpc_client.go") {
+		t.Errorf("got\n%s\nwant three lines at level debug", got)
+	}
+}

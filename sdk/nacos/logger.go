@@ -12,7 +12,8 @@ import (
 
 // warnings forwards warnings and errors of nacos-sdk-go to slog and drops the other messages: at
 // level info, nacos-sdk-go logs every registration in full. Its warnings become level debug, its
-// errors become warnings. A repeated message is logged at most once a minute.
+// errors become warnings, except those about an unreachable server: the SDK logs the start and the end
+// of an outage itself. A repeated message is logged at most once a minute.
 type warnings struct {
 	to      *slog.Logger
 	secrets []string
@@ -62,9 +63,19 @@ var harmless = regexp.MustCompile(strings.Join([]string{
 	`err:listen udp|start udp server`,     // a random port is taken; only Nacos 1 pushes by UDP
 }, "|"))
 
+// unreachable matches the errors that nacos-sdk-go logs for each attempt during an outage.
+var unreachable = regexp.MustCompile(strings.Join([]string{
+	`^Send request fail`, // the caller gets the error if all attempts fail
+	`client not connected|request stream error|received error event|sendHealthCheck failed`,
+	`code = (Unavailable|DeadlineExceeded)|connection refused|connection reset|no route to host|i/o timeout|Client\.Timeout|: EOF|closed idle connection`,
+}, "|"))
+
+// details matches the body of a request, and the stack trace after an error.
+var details = regexp.MustCompile(`body=\{.*\}, retryTimes=\d+, |(?s)\n[^\n]*\n\t.*`)
+
 func (w *warnings) log(level slog.Level, text string) {
-	text = w.clean(text)
-	if harmless.MatchString(text) {
+	text = w.clean(details.ReplaceAllString(text, ""))
+	if harmless.MatchString(text) || unreachable.MatchString(text) {
 		level = slog.LevelDebug
 	}
 	if w.fresh(varying.ReplaceAllString(text, "")) {
@@ -77,7 +88,7 @@ func (w *warnings) log(level slog.Level, text string) {
 var tokens = regexp.MustCompile(`(accessToken"?[:=]"?)[^"&\s,}]+`)
 
 // varying matches the parts that differ between repetitions of the same message.
-var varying = regexp.MustCompile(`0x[0-9a-f]+|"timestamp":"[^"]*"`)
+var varying = regexp.MustCompile(`0x[0-9a-f]+|"timestamp":"[^"]*"|:\d+->|connectionId \S+`)
 
 // clean removes the secrets from the text.
 func (w *warnings) clean(text string) string {

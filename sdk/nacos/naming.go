@@ -13,7 +13,19 @@ import (
 // a directory with the name.
 func (n *Nacos) newNaming(name string, servers []constant.ServerConfig) *attempt.Lazy[*naming.Client] {
 	return &attempt.Lazy[*naming.Client]{
-		Open:  func() (*naming.Client, error) { return naming.Open(servers, n.cfg.client(filepath.Join(n.dir, name))) },
+		Open: func() (*naming.Client, error) {
+			c, err := naming.Open(servers, n.cfg.client(filepath.Join(n.dir, name)))
+			if err == nil {
+				c.ReconnectAfter(n.isReachable)
+			}
+			return c, err
+		},
 		Close: (*naming.Client).Close, Closed: ErrClosed,
 	}
+}
+
+// isReachable reports false while the connection for the rules tries to reconnect.
+func (n *Nacos) isReachable() bool {
+	client, exists := n.config.Ready()
+	return !exists || !naming.IsConfigDisconnected(client)
 }

@@ -52,7 +52,7 @@ func (n *Nacos) watchAgents(ctx context.Context, poll time.Duration, changed fun
 // connectReader waits until the client has been created. It retries after errors, unless the
 // connection is closed.
 func (n *Nacos) connectReader(ctx context.Context) (*naming.Client, error) {
-	for {
+	for isFirst := true; ; isFirst = false {
 		r, err := n.reader.Get(ctx)
 		if err == nil {
 			return r, nil
@@ -60,7 +60,9 @@ func (n *Nacos) connectReader(ctx context.Context) (*naming.Client, error) {
 		if errors.Is(err, ErrClosed) || !pause.For(ctx, agentsPoll) {
 			return nil, fmt.Errorf("nacos: agents: %w", err)
 		}
-		n.cfg.Logger.Warn("bluegreen: agents cannot be read", "error", err)
+		if isFirst {
+			n.cfg.Logger.Warn("bluegreen: agents cannot be read", "error", err)
+		}
 	}
 }
 

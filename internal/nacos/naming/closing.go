@@ -3,7 +3,6 @@ package naming
 import (
 	"context"
 	"os"
-	"reflect"
 	"sync"
 	"time"
 	_ "unsafe" // for go:linkname
@@ -54,15 +53,19 @@ func CloseConfig(client interface{ CloseClient() }) {
 	}
 	// These are the steps of CloseClient. That method cannot run under the lock, because it takes
 	// the lock to find its connection.
-	fields := reflect.ValueOf(client).Elem()
-	uid := fields.FieldByName("uid").String()
-	cancel := *(*context.CancelFunc)(fields.FieldByName("cancel").Addr().UnsafePointer())
+	cancel := Field[context.CancelFunc](client, "cancel")
 	OneByOne(func() {
 		defer cancel()
-		if connection := connections["config-0-"+uid]; connection != nil {
+		if connection := configConnection(client); connection != nil {
 			connection.GetRpcClient().Shutdown()
 		}
 	})
+}
+
+// configConnection returns the connection of a config client; nil before its first request. The caller
+// must hold connectionsMu.
+func configConnection(client any) rpc.IRpcClient {
+	return connections["config-0-"+Field[string](client, "uid")]
 }
 
 const removePause = 20 * time.Millisecond

@@ -24,6 +24,7 @@ type Client struct {
 	holder    *naming_cache.ServiceInfoHolder // contains the pushed lists
 	namespace string
 	cancel    context.CancelFunc
+	backoff   backoff
 }
 
 // Open connects to the registry. It may wait for the server. It returns an error while an address
@@ -125,6 +126,7 @@ func (c *Client) Follow(group, service string, changed func()) (stop func(), err
 
 // Close ends the connection. It may hang if the server is unreachable.
 func (c *Client) Close() {
+	c.backoff.close()
 	OneByOne(c.CloseClient)
 	c.cancel()
 }
