@@ -24,7 +24,7 @@ const (
 	maxSpanSize = 4 << 20
 	// maxUnnamed is the maximum number of spans that wait for the name of their service, which may
 	// follow them in the input.
-	maxUnnamed = DefaultWindow
+	maxUnnamed = 500_000
 )
 
 // Read calls each for every span in r. The input consists of JSON objects, with or without line
