@@ -36,15 +36,29 @@ func (s *Store) decidedOn(doc Doc) error {
 
 // beginOperation reads the channel's document and its roster, and returns a new operation.
 func (s *Store) beginOperation(ctx context.Context, channel string) (*operation, error) {
+	r, err := s.loadOperation(ctx, channel)
+	if err == nil {
+		r.recordRevision(ctx)
+	}
+	return r, err
+}
+
+// recordRevision adds the revision of the document to the index, if the index is behind.
+func (r *operation) recordRevision(ctx context.Context) {
+	var err error
+	if r.doc.Index, err = r.documents().RecordRevision(ctx, r.doc.Name, r.doc.Revision); err != nil {
+		r.emit(Warned{r.doc.Name, err.Error()}) // an abort must continue without the index
+	}
+}
+
+// loadOperation begins an operation without a request for the index.
+func (s *Store) loadOperation(ctx context.Context, channel string) (*operation, error) {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
 		return nil, err
 	}
 	if err := s.decidedOn(doc); err != nil {
 		return nil, err
-	}
-	if doc.Index, err = s.documents().RecordRevision(ctx, channel, doc.Revision); err != nil {
-		s.emit(Warned{channel, err.Error()}) // an abort must continue without the index
 	}
 	s.shared.mu.Lock()
 	r := s.shared.rosters[channel]

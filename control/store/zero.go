@@ -46,11 +46,13 @@ func Lift(cur *sdk.Channel) (*sdk.Channel, error) {
 // has the colour at zero.
 func (s *Store) Zero(ctx context.Context, channel string, color sdk.Color, why string) (Doc, error) {
 	for i := range documents.Attempts {
-		r, err := s.beginOperation(ctx, channel)
+		// All channels share the limited reads of the index, so the publish must not wait for one.
+		r, err := s.loadOperation(ctx, channel)
 		if err != nil {
 			return Doc{}, err
 		}
 		if z := r.doc.Zero; z != nil && z.Color == color {
+			r.recordRevision(ctx)
 			return r.doc, r.awaitConverged(ctx)
 		}
 		next, err := ToZero(r.doc.Channel, sdk.Zero{Color: color, By: s.cfg.author, At: time.Now().UTC().Truncate(time.Second), Why: why})

@@ -25,6 +25,8 @@ type Backend interface {
 
 // State is the state that clients of the same backend share. The zero value is ready for use.
 type State struct {
+	revisions revisionQueue
+
 	answered atomic.Bool // the backend has answered a request
 	written  sync.Map    // document → the content that a client has published last
 }

@@ -51,18 +51,3 @@ func (c Client) UpdateIndex(ctx context.Context, above int64, change func(*sdk.I
 	})
 	return result, err
 }
-
-// RecordRevision records a channel's revision in the index, and returns the revision of the index.
-func (c Client) RecordRevision(ctx context.Context, channel string, revision int64) (int64, error) {
-	ix, err := c.UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
-		if ix.Channels[channel] >= revision {
-			return false, nil
-		}
-		ix.Channels[channel] = revision
-		return true, nil
-	})
-	if err != nil {
-		return 0, err
-	}
-	return ix.Revision, nil
-}

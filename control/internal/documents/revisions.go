@@ -1,0 +1,83 @@
+package documents
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// revisionQueue lets concurrent operations record their revisions with one update of the index.
+// Separate updates would conflict with each other, and Nacos allows only five reads of the index a
+// second.
+type revisionQueue struct {
+	mu      sync.Mutex
+	turn    chan struct{}             // full during an update
+	pending map[*pendingRevision]bool // the callers that wait for the turn
+}
+
+type pendingRevision struct {
+	channel  string
+	revision int64
+	// guarded by revisionQueue.mu
+	isRecorded bool
+	index      int64 // revision of the index that has it
+}
+
+// maxTurnWait is how long a caller waits for the updates of others. One of them may retry for much
+// longer than an abort can wait.
+const maxTurnWait = 2 * time.Second
+
+// RecordRevision records a channel's revision in the index, and returns the revision of the index.
+func (c Client) RecordRevision(ctx context.Context, channel string, revision int64) (int64, error) {
+	q, own := &c.State.revisions, &pendingRevision{channel: channel, revision: revision}
+	release := q.await(ctx, own)
+	defer release()
+	q.mu.Lock()
+	batch, isRecorded, index := slices.Collect(maps.Keys(q.pending)), own.isRecorded, own.index
+	delete(q.pending, own)
+	q.mu.Unlock()
+	if isRecorded {
+		return index, nil
+	}
+	ix, err := c.UpdateIndex(ctx, 0, func(ix *sdk.Index) (isChanged bool, _ error) {
+		for _, p := range batch {
+			if ix.Channels[p.channel] < p.revision {
+				ix.Channels[p.channel], isChanged = p.revision, true
+			}
+		}
+		return isChanged, nil
+	})
+	if err != nil {
+		return 0, err // the other callers try by themselves
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, p := range batch {
+		p.isRecorded, p.index = true, ix.Revision
+		delete(q.pending, p)
+	}
+	return ix.Revision, nil
+}
+
+// await adds a revision to the queue and waits for the turn, for at most maxTurnWait.
+func (q *revisionQueue) await(ctx context.Context, p *pendingRevision) (release func()) {
+	q.mu.Lock()
+	if q.turn == nil {
+		q.turn, q.pending = make(chan struct{}, 1), map[*pendingRevision]bool{}
+	}
+	q.pending[p] = true
+	q.mu.Unlock()
+	late := time.NewTimer(maxTurnWait)
+	defer late.Stop()
+	select {
+	case q.turn <- struct{}{}:
+		return func() { <-q.turn }
+	case <-late.C:
+	case <-ctx.Done():
+	}
+	return func() {}
+}
