@@ -140,21 +140,14 @@ func (n *Naming) writeOutdated(ctx context.Context, reader *registryReader) (aga
 				again = heldPause
 			}
 		case err != nil:
-			if text := err.Error(); len(r.failures) < maxLoggedFailures && !slices.Contains(r.failures, text) {
-				r.failures = append(r.failures, text)
-				n.log.Warn("bluegreen: registry write failed", "service", r.service, "error", err)
-			}
+			r.logWrite(n.log, err)
 			again = retryFirst
-		case r.failures != nil:
-			r.failures = nil
-			n.log.Info("bluegreen: registry write succeeded again", "service", r.service)
+		default:
+			r.logWrite(n.log, nil)
 		}
 	}
 	return again
 }
-
-// maxLoggedFailures is the number of different errors of a record that are logged in one outage.
-const maxLoggedFailures = 3
 
 var errHeld = errors.New("the other colour has no live instance")
 

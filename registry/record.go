@@ -1,7 +1,9 @@
 package registry
 
 import (
+	"log/slog"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -49,6 +51,21 @@ type record struct {
 	failures       []string  // the errors that were logged since the last successful write; only the loop uses them
 	edits          oldEdits
 	compared       bool // with the weights of other processes, since the last reconciliation
+}
+
+// maxLoggedFailures is the number of different errors of a record that are logged in one outage.
+const maxLoggedFailures = 3
+
+// logWrite logs each new error of a write, and the first success after an error.
+func (r *record) logWrite(log *slog.Logger, err error) {
+	switch {
+	case err == nil && r.failures != nil:
+		r.failures = nil
+		log.Info("bluegreen: registry write succeeded again", "service", r.service)
+	case err != nil && len(r.failures) < maxLoggedFailures && !slices.Contains(r.failures, err.Error()):
+		r.failures = append(r.failures, err.Error())
+		log.Warn("bluegreen: registry write failed", "service", r.service, "error", err)
+	}
 }
 
 type recordKey struct{ group, service string }
