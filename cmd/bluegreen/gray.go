@@ -60,6 +60,14 @@ requests or because they have expired, are errors, too.`,
 	return cmd
 }
 
+const listPutHelp = `Put replaces a list of ids and prints the first ones. The file has one id a line, or
+several with commas, or is a table: CSV, an Excel workbook (xlsx), or the output of psql or
+mysql. If it is not clear which column has the ids, the error lists the candidates for
+--column. Warnings name skipped rows and ids that do not look like the others; --dry-run
+shows them and publishes nothing. A # at the beginning of a line or after a space begins a
+comment. Ids with a # and those that a spreadsheet has rounded are refused. All processes
+read the new list by themselves.`
+
 func (a *app) listCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "Manage the lists of ids that gray rules use", Args: only,
@@ -68,13 +76,7 @@ func (a *app) listCommand() *cobra.Command {
 	header, expires, selection, allowEmpty := condition.Header{}, "", ids.Selection{}, false
 	put := &cobra.Command{
 		Use: "put LIST FILE", Short: "Publish a list of ids",
-		Long: `Put replaces a list of ids and prints the first ones. The file has one id a line, or
-several with commas, or is a table: CSV, an Excel workbook (xlsx), or the output of psql or
-mysql. If it is not clear which column has the ids, the error lists the candidates for
---column. Warnings name skipped rows and ids that do not look like the others; --dry-run
-shows them and publishes nothing. A # at the beginning of a line or after a space begins a
-comment. Ids with a # and those that a spreadsheet has rounded are refused. All processes
-read the new list by themselves.`,
+		Long: listPutHelp,
 		Args: args("LIST", "FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if header.Owner == "" {
@@ -110,6 +112,11 @@ read the new list by themselves.`,
 	put.Flags().StringVar(&expires, "expires", "", "expiry: 2026-12-24, or a time as in RFC 3339; empty: never")
 	selectionFlags(put.Flags(), &selection)
 	put.Flags().BoolVar(&allowEmpty, "allow-empty", false, "allow an empty file to replace a list that has ids")
+	cmd.AddCommand(put, a.listGetCommand())
+	return cmd
+}
+
+func (a *app) listGetCommand() *cobra.Command {
 	var has string
 	get := &cobra.Command{
 		Use: "get LIST", Short: "Show a list, or check if it contains an id", Args: args("LIST"),
@@ -128,8 +135,7 @@ read the new list by themselves.`,
 		},
 	}
 	get.Flags().StringVar(&has, "has", "", "check if the list contains this id")
-	cmd.AddCommand(put, get)
-	return cmd
+	return get
 }
 
 func (a *app) showList(h condition.Header, err error) error {

@@ -35,11 +35,7 @@ type simulation struct {
 // maxRequests limits the number of generated requests.
 const maxRequests = 1_000_000
 
-func (a *app) simulateCommand() *cobra.Command {
-	var q simulation
-	cmd := &cobra.Command{
-		Use: "simulate FILE", Short: "Simulate the traffic in each step of a plan",
-		Long: `Simulate sends requests through all documents that a release by this plan publishes, and
+const simulateHelp = `Simulate sends requests through all documents that a release by this plan publishes, and
 calls the functions by which processes decide. It prints the split of the requests, how
 many users change their colour, and how many calls leave the colour of their request.
 
@@ -51,7 +47,13 @@ time; other requests start at --at. Times may also be written as in logs, or as 
 A time without a zone is in UTC.
 
 The command reads the channel, and the lists of ids that its rules use, from Nacos. --list
-replaces a list by a file. With --services it does not need Nacos.`,
+replaces a list by a file. With --services it does not need Nacos.`
+
+func (a *app) simulateCommand() *cobra.Command {
+	var q simulation
+	cmd := &cobra.Command{
+		Use: "simulate FILE", Short: "Simulate the traffic in each step of a plan",
+		Long: simulateHelp,
 		Args: args("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, p, err := a.readPlan(args[0])
