@@ -122,6 +122,25 @@ func TestChatRate(t *testing.T) {
 	if h.isCrowded(message(plan.StepBegun), time.Time{}.Add(time.Minute)) {
 		t.Error("requests still count after a minute")
 	}
+	h.recent = make([]time.Time, 20)
+	if h.isCrowded(Message{Event: plan.StepBegun, IsLastChanceToAbort: true}, time.Time{}) {
+		t.Error("the last chance to abort is skipped")
+	}
+}
+
+func TestChatVerdict(t *testing.T) {
+	const head = "bluegreen: release r1 of checkout "
+	long := strings.Repeat("x", 500)
+	for want, m := range map[string]Message{
+		"waits for an operator.\n" + lastChance + "\nHealth: healthy": {Event: plan.NeedsPerson, Health: "healthy", IsLastChanceToAbort: true},
+		"has failed a gate.\nReason: gate health: worse: payment":     {Event: plan.GateFailed, Why: "gate health: worse: payment", Health: "worse: payment"},
+		"has failed a gate.\nReason: " + long + "\nHealth: y" + long:  {Event: plan.GateFailed, Why: long, Health: "y" + long},
+	} {
+		m.Release, m.Channel = "r1", "checkout"
+		if got := chats[plan.WeCom].text(m); got != head+want {
+			t.Errorf("got %s\nwant %s", got, head+want)
+		}
+	}
 }
 
 // FuzzChatText: no text of a user mentions anybody, becomes markup, adds a line or makes the message
@@ -135,6 +154,7 @@ func FuzzChatText(f *testing.F) {
 	link := "https://" + strings.Repeat("x", 192) + "/channels/" + strings.Repeat("c", 64)
 	f.Fuzz(func(t *testing.T, text string) {
 		m := Message{Event: plan.AbortBegun, Channel: text, Release: text, Stage: text, By: text, Step: text, Status: text, Why: text, Note: text, Next: text, Link: link}
+		m.Health, m.IsLastChanceToAbort = "worse: "+text, true
 		for format, c := range chats {
 			got, forbidden := c.text(m), []string{"@", "<", "\r", "\u2028", "**", "~~", "]("}
 			if format == plan.Slack { // its message turns markup off
@@ -145,7 +165,7 @@ func FuzzChatText(f *testing.F) {
 					t.Errorf("%s: got %q in %s", format, part, got)
 				}
 			}
-			if len(got) > 2048 || strings.Count(got, "\n") > 7 || !utf8.ValidString(got) || !strings.HasSuffix(got, link) {
+			if len(got) > 2048 || strings.Count(got, "\n") > 9 || !utf8.ValidString(got) || !strings.HasSuffix(got, link) {
 				t.Errorf("%s: got %d bytes: %q", format, len(got), got)
 			}
 		}

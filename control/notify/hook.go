@@ -65,7 +65,8 @@ func newHook(n plan.Notify, lookup func(string) (string, bool)) (*hook, error) {
 // messages. A robot that exceeds its rate is blocked, by DingTalk for ten minutes.
 func (h *hook) isCrowded(m Message, now time.Time) bool {
 	h.recent = slices.DeleteFunc(h.recent, func(at time.Time) bool { return now.Sub(at) >= time.Minute })
-	return h.chat != nil && (m.Event == plan.StepBegun || m.Event == plan.StepEnded) && len(h.recent) >= h.chat.perMinute/2
+	isRoutine := (m.Event == plan.StepBegun || m.Event == plan.StepEnded) && !m.IsLastChanceToAbort
+	return h.chat != nil && isRoutine && len(h.recent) >= h.chat.perMinute/2
 }
 
 // request returns the signed request for a message.

@@ -23,29 +23,44 @@ var headlines = map[plan.Event]string{
 	testEvent:        "will report here. This is a test",
 }
 
-// Maximum sizes of the parts of a text, in bytes. With the labels and the link, the text stays below
-// the 2048 bytes that WeCom accepts.
+// lastChance is the line for [Message.IsLastChanceToAbort].
+const lastChance = "Last chance to abort: no later step asks before the old code is replaced."
+
+// Sizes of a text, in bytes.
 const (
-	maxName = 80
-	maxStep = 150
-	maxWhy  = 400
-	maxNext = 400
-	maxNote = 200
+	maxText  = 2048 // WeCom accepts no more
+	maxValue = 600
+	minValue = 50
 )
 
-// text returns a message as lines for people. The first word is always bluegreen, for robots that
-// require a keyword.
+// text returns a message as lines for people. If it is too long, its longest values are shortened.
 func (c *chat) text(m Message) string {
+	for most := maxValue; ; most -= minValue {
+		if text := c.lines(m, most); len(text) <= maxText || most <= minValue {
+			return text
+		}
+	}
+}
+
+// lines returns a message with values of at most the given number of bytes. The first word is always
+// bluegreen, for robots that require a keyword.
+func (c *chat) lines(m Message, most int) string {
 	var b strings.Builder
-	safe := func(text string, most int) string { return shorten(c.escape.Replace(oneLine(text)), most) }
-	fmt.Fprintf(&b, "bluegreen: release %s of %s", safe(m.Release, maxName), safe(m.Channel, maxName))
+	safe := func(text string) string { return shorten(c.escape.Replace(oneLine(text)), most) }
+	fmt.Fprintf(&b, "bluegreen: release %s of %s", safe(m.Release), safe(m.Channel))
 	if m.Stage != "" {
-		fmt.Fprintf(&b, " (stage %s)", safe(m.Stage, maxName))
+		fmt.Fprintf(&b, " (stage %s)", safe(m.Stage))
 	}
 	fmt.Fprintf(&b, " %s.", cmp.Or(headlines[m.Event], "has changed"))
+	if m.IsLastChanceToAbort {
+		b.WriteString("\n" + lastChance)
+	}
+	if strings.Contains(m.Why, m.Health) { // the verdict is the reason
+		m.Health = ""
+	}
 	for _, line := range [][2]string{
-		{"Status", safe(m.Status, maxName)}, {"Step", safe(m.Step, maxStep)}, {"Reason", safe(m.Why, maxWhy)}, {"By", safe(m.By, maxName)},
-		{"Note", safe(m.Note, maxNote)}, {"Next", safe(m.Next, maxNext)}, {"Panel", m.Link},
+		{"Status", safe(m.Status)}, {"Step", safe(m.Step)}, {"Reason", safe(m.Why)}, {"Health", safe(m.Health)}, {"By", safe(m.By)},
+		{"Note", safe(m.Note)}, {"Next", safe(m.Next)}, {"Panel", m.Link},
 	} {
 		if line[1] != "" {
 			fmt.Fprintf(&b, "\n%s: %s", line[0], line[1])

@@ -22,7 +22,13 @@ var choices = []struct {
 // nextAction returns what an operator can do after a change. It returns "" if the release needs no
 // operator, or has changed again since.
 func nextAction(rec *Record, c Change) string {
-	if c.Revision != rec.Log[len(rec.Log)-1].Revision || c.Status != Waiting && c.Status != Failed && c.Status != Aborted {
+	switch {
+	case c.Revision != rec.Log[len(rec.Log)-1].Revision:
+		return ""
+	case c.Status == Waiting, c.Status == Failed, c.Status == Aborted:
+	case c.IsLastChanceToAbort && !rec.Step().Manual:
+		return fmt.Sprintf("if the new code is bad, run \"bluegreen %s %s\" now", Abort, rec.Channel)
+	default:
 		return ""
 	}
 	var commands []string
@@ -34,7 +40,7 @@ func nextAction(rec *Record, c Change) string {
 	}
 	first := "find the cause"
 	switch step := rec.Step(); {
-	case c.Status == Waiting && step.Kind == plan.Person:
+	case c.Status == Waiting && step.Kind == plan.Person && step.Phase != plan.Verifying:
 		first = step.String()
 	case c.Status == Waiting:
 		first = "check the services"

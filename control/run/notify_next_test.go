@@ -2,6 +2,7 @@ package run
 
 import (
 	"testing"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
@@ -13,18 +14,21 @@ func TestNextAction(t *testing.T) {
 		want   string
 	}{
 		{plan.Deploying, Running, ""},
+		{plan.Verifying, Holding, `if the new code is bad, run "bluegreen abort checkout" now`},
 		{plan.Deploying, Waiting, `deploy to blue by hand, then run "bluegreen promote checkout" to continue, or "bluegreen abort checkout" to return to the old code`},
+		{plan.Verifying, Waiting, `check the services, then run "bluegreen promote checkout" to continue, or "bluegreen abort checkout" to return to the old code`},
 		{plan.Redeploying, Failed, `find the cause, then run "bluegreen retry checkout" to try again`},
 	} {
 		rec := begun(t, "")
 		rec.plan.Deploy = plan.Deploy{Manual: true}
+		rec.plan.Verify.Hold = time.Minute
 		rec.machine = New(rec.plan)
 		for rec.Step().Phase != tt.phase {
 			rec.State.At++
 		}
 		rec.State.Status = tt.status
 		rec.Log = []Change{{Revision: 1, Status: tt.status}, {Revision: 2, Status: tt.status}}
-		if got := messages(rec, Change{Revision: 2, Input: Done, Status: tt.status}, "")[0].Next; got != tt.want {
+		if got := messages(rec, Change{Revision: 2, Input: Done, Status: tt.status, IsLastChanceToAbort: rec.IsLastChanceToAbort()}, "")[0].Next; got != tt.want {
 			t.Errorf("%s, %s: got %s\nwant %s", tt.phase, tt.status, got, tt.want)
 		}
 		if got := nextAction(rec, rec.Log[0]); got != "" {
