@@ -88,7 +88,7 @@ that a firing alert names.`,
 	flags.StringVar(&f.tokens, "tokens", "", "file of the tokens; see bluegreen token (default: the variable "+envTokens+")")
 	flags.StringVar(&f.certFile, "cert", "", "file of the certificate, to speak TLS")
 	flags.StringVar(&f.keyFile, "key", "", "file of its key")
-	flags.StringVar(&f.behind, "url", "", "where people reach it, if a proxy stands before it, such as https://release.example")
+	flags.StringVar(&f.behind, "url", "", "URL at which people reach it, such as https://release.example; for a proxy, and for links in notifications")
 	flags.StringVar(&f.calls, "prometheus", "", "address of a Prometheus that knows of calls, such as http://prometheus:9090")
 	flags.StringVar(&f.issuer, "oidc-issuer", "", "address of an OpenID provider whose people may sign in; its secret is in "+envSecret)
 	flags.StringVar(&f.clientID, "oidc-client", "bluegreen", "what the provider calls the panel")

@@ -62,7 +62,7 @@ func (a *app) openPanel(ctx context.Context, f panelFlags, s *store.Store, c *Co
 		opts = append(opts, web.WithTraffic(f.traces.Traffic))
 	}
 	if f.run {
-		opts = append(opts, web.WithRuns(run.WithAuthor(a.by)))
+		opts = append(opts, web.WithRuns(run.WithAuthor(a.by), run.WithPanelURL(f.behind)))
 	}
 	if f.brokers.names != "" {
 		opts = append(opts, web.WithMessages(p.messages.list))

@@ -59,8 +59,8 @@ if the plan leaves that to a person.`,
 				return err
 			}
 			for _, s := range all {
-				if err := canNotify(cmd.Context(), s.Plan); err != nil {
-					return err
+				if err := notify.Check(s.Notify, value.LookupEnv); err != nil { // the release would only log it
+					return usageError{err}
 				}
 			}
 			return a.applyStages(cmd.Context(), all, only != "")
@@ -69,17 +69,6 @@ if the plan leaves that to a person.`,
 	a.logSteps(cmd)
 	stageFlag(cmd, &only, "run this stage of the plan only")
 	return cmd
-}
-
-// canNotify checks that the environment variables of the plan's notifications are set. Without this
-// check, the release would only log the problem.
-func canNotify(ctx context.Context, p *plan.Plan) error {
-	sender, err := notify.Open(p.Notify, value.LookupEnv)
-	sender.Close(ctx)
-	if err != nil {
-		return usageError{err}
-	}
-	return nil
 }
 
 func (a *app) runCommand() *cobra.Command {

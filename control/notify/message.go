@@ -36,7 +36,7 @@ type Message struct {
 	Why        string     `json:"why,omitempty"`
 	Note       string     `json:"note,omitempty"` // from the plan
 	Next       string     `json:"next,omitempty"` // what an operator can do now; empty: the release needs none
-	Link       string     `json:"link,omitempty"` // page of the channel; set if the receiver has [plan.Notify.Panel]
+	Link       string     `json:"link,omitempty"` // page of the channel, see [plan.Notify.Panel]
 	Text       string     `json:"text"`           // a summary in one line
 	// Health is the last verdict of the gate health; "" if the new code has had no traffic yet.
 	Health string `json:"health,omitempty"`

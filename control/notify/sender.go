@@ -79,17 +79,31 @@ func Open(to []plan.Notify, lookup func(name string) (string, bool), opts ...Opt
 	if t, ok := http.DefaultTransport.(*http.Transport); ok && s.client.Transport == nil {
 		s.client.Transport = t.Clone() // so that Close closes only the sender's own connections
 	}
-	var problems []error
-	for i := range to {
-		h, err := newHook(to[i], lookup)
-		if err != nil {
-			problems = append(problems, fmt.Errorf("notify[%d].%w", i, err))
-			continue
-		}
-		s.hooks = append(s.hooks, h)
+	var err error
+	s.hooks, err = newHooks(to, lookup)
+	for _, h := range s.hooks {
 		s.done.Go(func() { s.serve(ctx, h) })
 	}
-	return s, errors.Join(problems...)
+	return s, err
+}
+
+// Check returns the error that [Open] would return. It sends nothing.
+func Check(to []plan.Notify, lookup func(name string) (string, bool)) error {
+	_, err := newHooks(to, lookup)
+	return err
+}
+
+// newHooks returns the receivers that are complete, and an error that names the others.
+func newHooks(to []plan.Notify, lookup func(string) (string, bool)) (hooks []*hook, _ error) {
+	var problems []error
+	for i := range to {
+		if h, err := newHook(to[i], lookup); err != nil {
+			problems = append(problems, fmt.Errorf("notify[%d].%w", i, err))
+		} else {
+			hooks = append(hooks, h)
+		}
+	}
+	return hooks, errors.Join(problems...)
 }
 
 var (

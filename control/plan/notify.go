@@ -21,7 +21,8 @@ type Notify struct {
 	URLFromEnv string `yaml:"urlFromEnv,omitempty" json:"urlFromEnv,omitempty"`
 	// Format is the format of the requests; empty: the one that the URL shows, otherwise [JSON].
 	Format Format `yaml:"format,omitempty" json:"format,omitempty" input:"name"`
-	// Panel is the URL at which people reach the panel. Messages link to it; empty: they have no link.
+	// Panel is the URL at which people reach the panel. Messages link to it; empty: they link to the
+	// panel that runs the release, if that panel knows its URL.
 	Panel string `yaml:"panel,omitempty" json:"panel,omitempty"`
 	// Events lists the events to send; empty: all.
 	Events []Event `yaml:"events,omitempty" json:"events,omitempty"`

@@ -1,10 +1,12 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,6 +21,10 @@ import (
 // not be sent. The default is [slog.Default].
 func WithLogger(l *slog.Logger) Option { return optionFunc(func(r *Runner) { r.log = l }) }
 
+// WithPanelURL sets the URL at which people reach the panel. Notifications link to it, unless their
+// receiver has its own [plan.Notify.Panel].
+func WithPanelURL(url string) Option { return optionFunc(func(r *Runner) { r.panel = url }) }
+
 // notifyLimit is how long a runner that exits continues to send messages.
 const notifyLimit = 10 * time.Second
 
@@ -26,6 +32,7 @@ const notifyLimit = 10 * time.Second
 // use.
 type notifier struct {
 	log    *slog.Logger
+	panel  string // the default of [plan.Notify.Panel]
 	sender *notify.Sender
 	seen   int64
 }
@@ -38,8 +45,12 @@ func (n *notifier) notifyChanges(rec *Record) {
 		return
 	}
 	if n.sender == nil {
+		to := slices.Clone(rec.plan.Notify)
+		for i := range to {
+			to[i].Panel = cmp.Or(to[i].Panel, n.panel)
+		}
 		var err error
-		n.sender, err = notify.Open(rec.plan.Notify, value.LookupEnv, notify.WithFailed(func(m notify.Message, host string, err error) {
+		n.sender, err = notify.Open(to, value.LookupEnv, notify.WithFailed(func(m notify.Message, host string, err error) {
 			n.log.Warn("release: a message was not sent", "to", host, "id", m.ID, "error", err)
 		}))
 		if err != nil {

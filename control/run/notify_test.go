@@ -1,11 +1,14 @@
 package run
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -117,5 +120,37 @@ func TestNotifyWithoutReceiver(t *testing.T) {
 	n.close()
 	if !strings.Contains(log.String(), "BLUEGREEN_TEST_UNSET is not set") {
 		t.Errorf("got log %s", log.String())
+	}
+}
+
+// A receiver without its own panel gets links to the panel of the runner.
+func TestDefaultLink(t *testing.T) {
+	links := make(chan string, 2)
+	srv := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var m notify.Message
+		if err := json.NewDecoder(r.Body).Decode(&m); err != nil {
+			t.Error(err)
+		}
+		links <- r.URL.Path + " " + m.Link
+	}))
+	defer srv.Close()
+	s := store.New(store.NewMemory())
+	if _, err := s.Create(t.Context(), "checkout", []string{"order"}); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	r := NewRunner(s, WithPanelURL("https://panel.example/"), WithObserver(func(Change) { cancel() }))
+	receivers := fmt.Sprintf("notify: [{url: '%s/a', events: [begun]}, {url: '%[1]s/b', events: [begun], panel: 'https://own.example'}]\n", srv.URL)
+	if _, err := r.Begin(ctx, shopPlan+receivers); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.Run(ctx, "checkout"); !errors.Is(err, context.Canceled) {
+		t.Fatal(err)
+	}
+	got := []string{<-links, <-links}
+	slices.Sort(got)
+	if want := []string{"/a https://panel.example/channels/checkout", "/b https://own.example/channels/checkout"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

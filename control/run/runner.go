@@ -37,6 +37,7 @@ type Runner struct {
 	poll      time.Duration
 	observe   func(Change)
 	log       *slog.Logger
+	panel     string // see [WithPanelURL]
 	decided   int64
 	id        string // of the heartbeats, in [Runner.Run]
 	claim     *ownClaim
@@ -185,7 +186,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 	r.store = r.store.With(store.WithObserver(alive.event))
 	var rec *Record
 	seen := int64(0)
-	notifier := &notifier{log: r.log}
+	notifier := &notifier{log: r.log, panel: r.panel}
 	defer notifier.close()
 	for {
 		var err error

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/foresight"
+	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -98,6 +99,12 @@ func (p *Panel) preview(r *http.Request, b *beginPage, last *run.Record) {
 		return
 	}
 	b.Release, b.First, b.Barred = next.Release, next.First, !p.mayBegin(userOf(r), b.Text, next, last)
+	if p.cfg.runs && !b.Barred { // the release would only log a missing variable
+		if err := notify.Check(next.Notify, value.LookupEnv); err != nil {
+			b.Wrong = err.Error()
+			return
+		}
+	}
 	data, reports, err := view.PreviewData(r.Context(), p.store, b.Channel)
 	if err == nil {
 		b.Forecast, err = foresight.Look(next, data)

@@ -246,6 +246,22 @@ func TestWarmUpCommandsNeedAdmin(t *testing.T) {
 	}
 }
 
+// A receiver reads the panel's environment, so it needs an admin. The panel does not begin a release
+// whose messages it cannot send.
+func TestReceiversInThePanel(t *testing.T) {
+	with, secrets := tokens(t)
+	text := planOf(patternQuick, "checkout", "r1", sdk.Blue, nil) + "notify: [{urlFromEnv: BLUEGREEN_TEST_UNSET}]\n"
+	for role, want := range map[Role]int{Operator: http.StatusForbidden, Admin: http.StatusUnprocessableEntity} {
+		e := newTestPanel(t, with, WithRuns())
+		b := e.browser()
+		b.signIn(secrets[role])
+		status, body := b.post("/channels/checkout/begin", url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {text}, "do": {"begin"}})
+		if status != want || strings.Contains(body, "BLUEGREEN_TEST_UNSET is not set") != (role == Admin) {
+			t.Errorf("%s: got %d, want %d\n%s", role, status, want, body)
+		}
+	}
+}
+
 // All patterns are valid plans without commands.
 func TestPatterns(t *testing.T) {
 	for _, is := range patterns(nil) {
