@@ -47,7 +47,10 @@ var releaseLine = regexp.MustCompile(`(?m)^release:[^\n]*$`)
 // planOf returns the plan of a pattern as text.
 func planOf(is pattern, channel, release string, first sdk.Color, last *run.Record) string {
 	if is == patternLast && slices.Contains(patterns(last), is) {
-		return renamed(last.Plan, release)
+		if first == last.First() {
+			return renamed(last.Plan, release)
+		}
+		return withFirst(renamed(last.Plan, release), first)
 	}
 	ramp, ok := rampOf[is]
 	if !ok {
@@ -66,6 +69,14 @@ verify: {manual: true}  # a person accepts the new code
 // renamed returns the plan with another release name.
 func renamed(text, release string) string {
 	return releaseLine.ReplaceAllLiteralString(text, "release: "+release)
+}
+
+// firstField matches the field of a plan that names the first colour, without a comment after it.
+var firstField = regexp.MustCompile(`(?m)^first:[ \t]*[^\s#]*`)
+
+// withFirst returns the plan with another first colour.
+func withFirst(text string, first sdk.Color) string {
+	return firstField.ReplaceAllLiteralString(text, "first: "+first.String())
 }
 
 // mayBegin reports whether the user may begin the plan. A plan that executes commands or sends

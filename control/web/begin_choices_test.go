@@ -1,0 +1,79 @@
+package web
+
+import (
+	"html"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+)
+
+var sentInput = regexp.MustCompile(`<input (?:type="hidden"|id="release") name="([^"]+)" value="([^"]*)"|<input type="radio" name="([^"]+)" value="([^"]*)" checked`)
+
+// beginForm returns what a browser sends from the form with the button Begin if the user changes nothing.
+func beginForm(t *testing.T, page string) url.Values {
+	t.Helper()
+	_, page, _ = strings.Cut(page, `data-testid="plan">`)
+	page, _, _ = strings.Cut(page, "</form>")
+	form := url.Values{"plan": {strings.ReplaceAll(planOn(t, page), "\n", "\r\n")}, "do": {"begin"}}
+	for _, m := range sentInput.FindAllStringSubmatch(page, -1) {
+		form.Set(m[1]+m[3], html.UnescapeString(m[2]+m[4]))
+	}
+	return form
+}
+
+func TestBeginAppliesTheChoices(t *testing.T) {
+	const own = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: own\nfirst: green # why\ndeploy: {manual: true}\nramp: {steps: [7]}\n"
+	const flow = `{apiVersion: bluegreen/v1, channel: checkout, release: own, first: green, deploy: {manual: true}, ramp: {steps: [7]}}`
+	for name, tt := range map[string]struct {
+		hasLast bool
+		changes map[string]string
+		status  int
+		want    []string // in the plan of the release, or on the page
+	}{
+		"all choices": {
+			false, map[string]string{"pattern": "stepped", "color": "green", "release": "r7"},
+			http.StatusSeeOther, []string{"[1, 10, 50]", "first: green", "release: r7"},
+		},
+		"the last plan with the other colour": {
+			true, map[string]string{"color": "green", "release": "r7"},
+			http.StatusSeeOther, []string{"hold: 1h", "first: green", "release: r7"},
+		},
+		"a pasted plan":            {false, map[string]string{"plan": own}, http.StatusSeeOther, []string{own}},
+		"a pasted plan and a name": {false, map[string]string{"plan": own, "release": "r7"}, http.StatusSeeOther, []string{"[7]", "first: green # why", "release: r7"}},
+		"a pasted plan and a colour": {
+			false, map[string]string{"plan": strings.Replace(own, "first: green", "first: blue", 1), "color": "green"},
+			http.StatusSeeOther, []string{own},
+		},
+		"a pasted plan and a pattern": {false, map[string]string{"plan": own, "pattern": "quick"}, http.StatusUnprocessableEntity, []string{`"clash"`, own}},
+		"a plan without lines":        {false, map[string]string{"plan": flow, "release": "r7"}, http.StatusUnprocessableEntity, []string{`"clash"`, flow}},
+		"write replaces the text":     {false, map[string]string{"plan": own, "pattern": "quick", "do": "write"}, http.StatusOK, []string{"steps: [50]"}},
+		"preview":                     {false, map[string]string{"pattern": "quick", "do": "look"}, http.StatusOK, []string{"steps: [50]", `name="shown-pattern" value="quick"`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := newTestPanel(t)
+			if tt.hasLast {
+				e.begin(func(s *run.State) { *s = run.State{Status: run.Completed} })
+			}
+			b := e.browser()
+			form := beginForm(t, b.get("/channels/checkout/begin"))
+			for field, value := range tt.changes {
+				if !form.Has(field) {
+					t.Fatalf("the form has no field %s: %v", field, form)
+				}
+				form.Set(field, value)
+			}
+			status, got := b.post("/channels/checkout/begin", form)
+			if status != tt.status {
+				t.Fatalf("got status %d, want %d\n%s", status, tt.status, got)
+			}
+			if status == http.StatusSeeOther {
+				got = e.record().Plan
+			}
+			wantContains(t, got, tt.want...)
+		})
+	}
+}
