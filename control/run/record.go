@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -79,6 +80,19 @@ const (
 	maxLog = 200
 	maxWhy = 500
 )
+
+// maxFirstRecord is the largest record with which a release begins, in bytes. The rest of
+// [sdk.MaxDocument] is for later changes: a release whose record is full could not even be aborted.
+const maxFirstRecord = 248 << 10
+
+// checkRoom returns an error if the record of a new release is too large.
+func (r *Record) checkRoom() error {
+	text, err := sdk.Render(r)
+	if errors.Is(err, sdk.ErrTooLarge) || len(text) > maxFirstRecord {
+		return fmt.Errorf("plan: %w: with the state of its release, it exceeds the limit of %s; shorten it", sdk.ErrTooLarge, value.Size(maxFirstRecord))
+	}
+	return err
+}
 
 // Machine returns the state machine of the release.
 func (r *Record) Machine() *Machine { return r.machine }

@@ -148,6 +148,9 @@ func (r *Runner) BeginStage(ctx context.Context, text, stage string) (*Record, e
 	}
 	rec.State = rec.machine.Begin()
 	rec.Log = []Change{{Revision: rec.Revision, At: now, By: r.by, Input: begin, Why: p.Note, Step: rec.Step().String(), Status: rec.State.Status}}
+	if err := rec.checkRoom(); err != nil {
+		return nil, err
+	}
 	return rec, rec.replace(ctx, r.store)
 }
 

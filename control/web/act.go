@@ -196,6 +196,8 @@ func (p *Panel) refuse(w http.ResponseWriter, r *http.Request, err error) {
 		f.Text = "error.illegal"
 	case errors.Is(err, errInput):
 		status = http.StatusBadRequest
+	case errors.Is(err, sdk.ErrTooLarge):
+		status = http.StatusRequestEntityTooLarge
 	case errors.Is(err, errBusy):
 		f.Text = "error.busy"
 	case errors.Is(err, store.ErrNotFound):

@@ -77,3 +77,31 @@ func TestBeginAppliesTheChoices(t *testing.T) {
 		})
 	}
 }
+
+// Each size of a plan begins a release, or gets an answer that names a limit.
+func TestLargePlans(t *testing.T) {
+	for _, tt := range []struct {
+		size, status int
+		want         string
+	}{
+		{240 << 10, http.StatusSeeOther, ""},
+		{252 << 10, http.StatusRequestEntityTooLarge, "limit of 248 KiB"},
+		{257 << 10, http.StatusUnprocessableEntity, "limit 262144"},
+		{1 << 20, http.StatusRequestEntityTooLarge, "limit of 2 MiB"},
+	} {
+		e := newTestPanel(t)
+		b := e.browser()
+		form := beginForm(t, b.get("/channels/checkout/begin"))
+		form.Set("plan", form.Get("plan")+"# "+strings.Repeat("长", tt.size/3))
+		if status, body := b.post("/channels/checkout/begin", form); status != tt.status || !strings.Contains(body, tt.want) {
+			t.Errorf("%d bytes: got status %d, want %d and %q\n%.3000s", tt.size, status, tt.status, tt.want, body)
+		}
+	}
+}
+
+func TestLargeForm(t *testing.T) {
+	status, body := newTestPanel(t).browser().post("/create", url.Values{"name": {"shop"}, "others": {strings.Repeat("x", maxForm)}})
+	if status != http.StatusRequestEntityTooLarge || !strings.Contains(body, "limit of 64 KiB") {
+		t.Errorf("got %d\n%s", status, body)
+	}
+}

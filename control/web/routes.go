@@ -70,6 +70,9 @@ func (p *Panel) allow(least Role, h http.HandlerFunc) http.Handler {
 		case u.role >= least && r.URL.Path == "/live":
 			h(w, r)
 		case u.role >= least:
+			if !p.readForm(w, r) {
+				return
+			}
 			ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 			defer cancel()
 			h(w, r.WithContext(ctx))

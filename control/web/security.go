@@ -1,6 +1,7 @@
 package web
 
 import (
+	"errors"
 	"log/slog"
 	"maps"
 	"net"
@@ -11,6 +12,9 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
 // policy is the content security policy: a page loads only the panel's own files and runs no
@@ -49,20 +53,44 @@ func (p *Panel) guarded(next http.Handler) (http.Handler, error) {
 				// have none.
 				_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(formLimit))
 			}
-			most := int64(maxForm)
-			if r.URL.Path == alertsPath {
-				most = maxAlerts
-			}
-			r.Body = http.MaxBytesReader(w, r.Body, most)
+			r.Body = http.MaxBytesReader(w, r.Body, maxBody(r))
 			inner.ServeHTTP(w, withUser(r, p.userOf(r)))
 		}
 	}), nil
 }
 
 const (
-	maxForm   = 64 << 10         // bytes
-	formLimit = 10 * time.Second // for receiving a form
+	maxForm = 64 << 10 // bytes
+	// maxPlanForm has room for the largest plan. A browser sends up to six bytes for each of its bytes.
+	maxPlanForm = 2 << 20
+	formLimit   = 10 * time.Second // for receiving a form
 )
+
+// maxBody returns the limit of a request's body, in bytes.
+func maxBody(r *http.Request) int64 {
+	switch {
+	case r.URL.Path == alertsPath:
+		return maxAlerts
+	case strings.HasSuffix(r.URL.Path, "/begin"):
+		return maxPlanForm
+	}
+	return maxForm
+}
+
+// readForm reads the form of a request. If that fails, it writes an error page and returns false:
+// a handler would see empty fields.
+func (p *Panel) readForm(w http.ResponseWriter, r *http.Request) bool {
+	if r.Method != http.MethodPost || r.URL.Path == alertsPath {
+		return true
+	}
+	err := r.ParseForm()
+	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		p.failWith(w, r, http.StatusRequestEntityTooLarge, failure{Text: "error.large", Detail: "the form is larger than the limit of " + value.Size(large.Limit)})
+	} else if err != nil {
+		p.failWith(w, r, http.StatusBadRequest, failure{Text: "error.form", Detail: view.Line(err)})
+	}
+	return err == nil
+}
 
 // local reports whether a request comes from this machine and is addressed to it. It rejects
 // requests through a proxy. It also rejects requests to a foreign host name that resolves to this
