@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -204,7 +205,7 @@ func (a *app) withStore(ctx context.Context, f func(s *store.Store, c *Connectio
 		if err := a.checkNamed(ctx, s); err != nil {
 			return err
 		}
-		return a.explainMissing(ctx, s, do(s, c))
+		return view.ExplainMissing(ctx, s, a.channel, do(s, c))
 	}
 	if a.dryRun {
 		return errors.Join(a.rehearse(c, opts, f), c.close())

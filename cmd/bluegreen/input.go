@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"encoding/csv"
 	"errors"
@@ -14,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
 	"github.com/bluegreen-go/bluegreen/internal/input/ids"
@@ -129,23 +127,6 @@ func (a *app) checkNamed(ctx context.Context, s *store.Store) error {
 		}
 	}
 	return nil
-}
-
-// explainMissing replaces an error about something that is missing, if the channel itself does not
-// exist. The new error names the most similar channel.
-func (a *app) explainMissing(ctx context.Context, s *store.Store, err error) error {
-	if a.channel == "" || !errors.Is(err, run.ErrNoRelease) && !errors.Is(err, store.ErrNotFound) {
-		return err
-	}
-	_, missing := s.Document(ctx, a.channel)
-	if !errors.Is(missing, store.ErrNotFound) {
-		return err
-	}
-	var known []string
-	if ix, err := s.Index(ctx); err == nil { // without the index there is no suggestion
-		known = slices.Sorted(maps.Keys(ix.Channels))
-	}
-	return fmt.Errorf("%w%s", missing, cmp.Or(value.Meant(a.channel, known...), `; "bluegreen channel list" shows all channels`))
 }
 
 // warnUnknown prints a warning for each service that is in no channel and has no process, with the

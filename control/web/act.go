@@ -178,6 +178,7 @@ func (p *Panel) acted(w http.ResponseWriter, r *http.Request, channel string, er
 // refuse writes the error page of a refused action. If the channel has changed since the user's
 // page was rendered, the page lists the changes.
 func (p *Panel) refuse(w http.ResponseWriter, r *http.Request, err error) {
+	err = view.ExplainMissing(r.Context(), p.store, r.PathValue("channel"), err)
 	f := failure{Text: "error.failed", Detail: view.Line(err), Back: channelPath(r.PathValue("channel"))}
 	status := http.StatusConflict
 	moved, isMoved := errors.AsType[*run.MovedError](err)
@@ -202,6 +203,7 @@ func (p *Panel) refuse(w http.ResponseWriter, r *http.Request, err error) {
 		f.Text = "error.busy"
 	case errors.Is(err, store.ErrNotFound):
 		f.Text, status = "error.channel", http.StatusNotFound
+		f.Back = "/"
 	default:
 		status = http.StatusBadGateway
 	}

@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"fmt"
 	"html/template"
 	"net/http"
 	"net/url"
@@ -89,7 +90,7 @@ func (p *Panel) releasePage(w http.ResponseWriter, r *http.Request) {
 			p.failWith(w, r, http.StatusBadGateway, failure{Text: "error.nacos", Detail: s.problem})
 			return
 		}
-		p.fail(w, r, http.StatusNotFound, "error.channel")
+		p.refuse(w, r, fmt.Errorf("channel %s: %w", k.channel, store.ErrNotFound))
 		return
 	}
 	p.showLive(w, r, k, s, page{Title: k.channel, Here: pageChannels, Channel: k.channel})
@@ -131,7 +132,7 @@ func (p *Panel) historyPage(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("channel")
 	doc, err := p.store.Document(r.Context(), name)
 	if err != nil {
-		p.failWith(w, r, http.StatusNotFound, failure{Text: "error.channel", Detail: view.Line(err)})
+		p.refuse(w, r, err)
 		return
 	}
 	all, err := view.History(r.Context(), p.store, name)

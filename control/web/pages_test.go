@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
 	"regexp"
 	"strings"
 	"testing"
@@ -141,6 +142,21 @@ func TestInside(t *testing.T) {
 	} {
 		if got := inside(back); got != want {
 			t.Errorf("inside(%q) = %q, want %q", back, got, want)
+		}
+	}
+}
+
+// Each page and action of a mistyped channel says so, and names the channel that was meant.
+func TestMistypedChannel(t *testing.T) {
+	b := newTestPanel(t).browser()
+	for _, route := range []string{
+		"GET ", "GET /history", "GET /begin", "GET /edit", "GET /say/abort", "GET /override/health", "GET /undo/1", "GET /move/finish",
+		"POST /begin", "POST /say/abort", "POST /say/promote", "POST /override/health",
+	} {
+		method, path, _ := strings.Cut(route, " ")
+		res, body := b.do(method, "/channels/chekout"+path, url.Values{"at": {"1"}, "why": {"test"}})
+		if res.StatusCode != http.StatusNotFound || !strings.Contains(body, "did you mean checkout?") {
+			t.Errorf("%s: got %s\n%s", route, res.Status, body)
 		}
 	}
 }
