@@ -140,7 +140,12 @@ func TestReleaseByClicks(t *testing.T) {
 		case step.Phase == plan.Ramping && !aborted:
 			aborted = true
 			e.pressRelease(b, run.Abort)
+			eventually.True(t, "the page to show the end of the abort", func() bool { return strings.Contains(b.get("/channels/checkout"), "Abort by local: done") })
 			e.pressRelease(b, run.Retry)
+			e.awaitPoll()
+			if page := b.get("/channels/checkout"); strings.Contains(page, "Abort by") {
+				t.Errorf("the page still shows the abort after the retry\n%s", page)
+			}
 			continue
 		case step.Kind == plan.Person && step.Phase != plan.Verifying:
 			e.deploy(step.Color)

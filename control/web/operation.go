@@ -22,8 +22,41 @@ type operation struct {
 	Status   string
 	Text     string // its current step, or why it failed
 	ended    time.Time
-	Number   int64 // unique in this panel
+	after    revisions // when it had ended; the zero value: unknown
+	Number   int64     // unique in this panel
 	cancel   context.CancelCauseFunc
+}
+
+// revisions contains the revisions of a channel's document and of its release.
+type revisions struct{ channel, release int64 }
+
+// readRevisions returns the current revisions, or the zero value if they cannot be read.
+func (p *Panel) readRevisions(channel string) revisions {
+	ctx, cancel := context.WithTimeout(p.ctx, freshFor)
+	defer cancel()
+	doc, err := p.store.Document(ctx, channel)
+	if err != nil {
+		return revisions{}
+	}
+	switch rec, err := run.NewRunner(p.store).Get(ctx, channel); {
+	case err == nil:
+		return revisions{doc.Revision, rec.Revision}
+	case errors.Is(err, run.ErrNoRelease):
+		return revisions{channel: doc.Revision}
+	}
+	return revisions{}
+}
+
+// keepFailure is the minimum time for which the channel's page shows that an operation has failed.
+const keepFailure = time.Minute
+
+// isOutdated reports whether the channel or its release has changed since the operation ended. Its
+// result then no longer describes the page.
+func (o *operation) isOutdated(c *channel, now time.Time) bool {
+	if o.Status == opRunning || o.after == (revisions{}) || o.Status == opFailed && now.Sub(o.ended) < keepFailure {
+		return false
+	}
+	return c.doc.Revision > o.after.channel || c.release != nil && c.release.Revision > o.after.release
 }
 
 // isAbort reports whether the operation shifts all traffic away from a colour at once.
@@ -56,7 +89,7 @@ var (
 	errStopped = errors.New("the wait was stopped")
 )
 
-// keepOperation is how long the channel's page shows the end of an operation.
+// keepOperation is the longest time for which the channel's page shows the end of an operation.
 const keepOperation = 10 * time.Minute
 
 // operations contains the last operation of each channel.
@@ -156,6 +189,7 @@ func (p *Panel) begin(ctx context.Context, op *operation, s *store.Store, do fun
 				answer(nil)
 			}
 		})))
+		now.after = p.readRevisions(op.Channel)
 		now.Status, now.ended, now.Text = opDone, time.Now(), ""
 		if err != nil {
 			now.Status, now.Text = opFailed, view.Line(err)

@@ -94,6 +94,9 @@ type action struct {
 }
 
 func (v *views) now(k key, c *channel, op *operation) nowView {
+	if op != nil && op.isOutdated(c, time.Now()) {
+		op = nil
+	}
 	ch := c.doc
 	n := nowView{
 		Channel: ch.Name, Revision: ch.Revision, Status: "none", Line: v.say("release.now.none"), Active: ch.IsActive(),
