@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -77,6 +76,7 @@ func ReadTraffic(in io.Reader) ([]Request, error) {
 type recording struct {
 	in     *jsonstream.Decoder
 	all    []Request
+	times  value.Times
 	isList bool
 	line   int // of the last request
 	before int // number of requests before the last one on its line
@@ -95,7 +95,7 @@ func (r *recording) read() error {
 	if len(r.all) == maxRequests {
 		return &sdk.FieldError{Line: line, Err: fmt.Errorf("more than the limit of %d requests: use a part of the recording", maxRequests)}
 	}
-	request, field, err := parseRequest(raw)
+	request, field, err := parseRequest(raw, &r.times)
 	if err != nil {
 		if r.before > 0 {
 			err = fmt.Errorf("%w (request %d of the line)", err, r.before+1)
@@ -114,13 +114,12 @@ func (r *recording) read() error {
 }
 
 // parseRequest parses valid JSON. If it fails, it returns the name of the wrong field.
-func parseRequest(raw json.RawMessage) (r Request, field string, err error) {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(raw, &fields) != nil {
+func parseRequest(raw json.RawMessage, times *value.Times) (r Request, field string, err error) {
+	if raw[0] != '{' {
 		return r, "", &value.Error{Value: string(raw), Cause: "is not a request", Want: "one such as " + wantRequest}
 	}
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if err := r.set(name, fields[name]); err != nil {
+	for name, content := range jsonstream.Members(raw) {
+		if err := r.set(name, content, times); err != nil {
 			return r, name, err
 		}
 	}
@@ -128,7 +127,7 @@ func parseRequest(raw json.RawMessage) (r Request, field string, err error) {
 }
 
 // set sets a field. null and an empty text leave it empty.
-func (r *Request) set(name string, raw json.RawMessage) error {
+func (r *Request) set(name string, raw json.RawMessage, times *value.Times) error {
 	field, err := value.Word(name, "a field of a request", "seed", "user", "attributes", "at", "calls")
 	switch {
 	case err != nil || string(raw) == "null" || string(raw) == `""`:
@@ -137,9 +136,11 @@ func (r *Request) set(name string, raw json.RawMessage) error {
 		r.Attributes, err = parseAttributes(raw)
 		return err
 	case field == "calls":
-		if json.Unmarshal(raw, &r.Calls) != nil || slices.Contains(r.Calls, "") {
+		var calls []string // a pointer into r would move each request to the heap
+		if json.Unmarshal(raw, &calls) != nil || slices.Contains(calls, "") {
 			return &value.Error{Value: string(raw), Cause: "is not a list of services", Want: `one such as ["order", "payment"]`}
 		}
+		r.Calls = calls
 		return nil
 	}
 	text, err := scalar(raw)
@@ -148,7 +149,7 @@ func (r *Request) set(name string, raw json.RawMessage) error {
 	case field == "user":
 		r.User = text
 	case field == "at":
-		r.At, err = value.Time(text)
+		r.At, err = times.Parse(text)
 	default:
 		seed, bad := value.Whole(text)
 		if r.Seed = new(uint32(seed)); bad != nil || seed < 0 || seed > math.MaxUint32 {
@@ -160,12 +161,11 @@ func (r *Request) set(name string, raw json.RawMessage) error {
 
 // parseAttributes parses an object with single values. An attribute with the value null is missing.
 func parseAttributes(raw json.RawMessage) (map[string]string, error) {
-	var values map[string]json.RawMessage
-	if json.Unmarshal(raw, &values) != nil {
+	if raw[0] != '{' {
 		return nil, &value.Error{Value: string(raw), Cause: "is not an object", Want: `one such as {"user-id": "ann"}`}
 	}
-	all := make(map[string]string, len(values))
-	for name, v := range values {
+	all := map[string]string{}
+	for name, v := range jsonstream.Members(raw) {
 		text, err := scalar(v)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
@@ -178,13 +178,12 @@ func parseAttributes(raw json.RawMessage) (map[string]string, error) {
 }
 
 // scalar returns a string, a number or a boolean as text. A number keeps all its digits.
-func scalar(raw json.RawMessage) (text string, err error) {
+func scalar(raw json.RawMessage) (string, error) {
 	switch raw[0] {
 	case '{', '[':
 		return "", &value.Error{Value: string(raw), Cause: "is not a single value", Want: "a text or a number"}
 	case '"':
-		err = json.Unmarshal(raw, &text)
-		return text, err
+		return jsonstream.Unquote(raw), nil
 	}
 	return string(raw), nil
 }

@@ -93,16 +93,27 @@ const wantTime = "a day such as 2026-12-24, or a time such as 2026-12-24T08:00:0
 
 // Time parses a date or a time: as in RFC 3339, as logs, databases and HTTP write it, or as Unix
 // time.
-func Time(text string) (time.Time, error) {
+func Time(text string) (time.Time, error) { return new(Times).Parse(text) }
+
+// Times parses many times that usually have the same format. The zero value is ready for use by one
+// goroutine.
+type Times struct{ last int } // index of the layout that is tried first
+
+// Parse works like [Time].
+func (p *Times) Parse(text string) (time.Time, error) {
 	typed := strings.TrimSpace(text)
-	if _, err := time.Parse("2006010215", typed); err == nil && strings.HasPrefix(typed, "20") {
-		return time.Time{}, &Error{Value: text, Cause: "can be a day with an hour, or Unix time", Want: wantTime}
-	}
 	if t, ok := unixTime(typed); ok {
+		if strings.HasPrefix(typed, "20") {
+			if _, err := time.Parse("2006010215", typed); err == nil {
+				return time.Time{}, &Error{Value: text, Cause: "can be a day with an hour, or Unix time", Want: wantTime}
+			}
+		}
 		return t, nil
 	}
-	for _, layout := range layouts {
-		if t, err := time.Parse(layout, typed); err == nil {
+	for i := range layouts {
+		at := (p.last + i) % len(layouts)
+		if t, err := time.Parse(layouts[at], typed); err == nil {
+			p.last = at
 			return t, nil
 		}
 	}

@@ -136,3 +136,20 @@ func TestEnv(t *testing.T) {
 		t.Errorf("got %q, %t, want a", got, ok)
 	}
 }
+
+// The format of the previous time does not change a result.
+func TestTimesInAnyOrder(t *testing.T) {
+	at := time.Date(2026, 3, 4, 5, 6, 7, 0, time.FixedZone("CST", 8*3600))
+	for _, layout := range layouts {
+		text := at.Format(layout)
+		want, err := Time(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for last := range layouts {
+			if got, err := (&Times{last}).Parse(text); err != nil || !got.Equal(want) {
+				t.Errorf("%s after %s: got %s, %v, want %s", text, layouts[last], got, err, want)
+			}
+		}
+	}
+}
