@@ -127,7 +127,7 @@ func lastBatch(path, channel string, color sdk.Color) (*store.Batch, error) {
 	if path == "" {
 		return nil, nil
 	}
-	raw, err := text.Raw(path, text.MaxSettings)
+	raw, err := text.Raw(path, text.MaxFile)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(raw) == 0 {
 		return nil, nil
 	}
