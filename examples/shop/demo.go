@@ -70,6 +70,8 @@ func runDemo(ctx context.Context, cancel context.CancelCauseFunc, o options) (v 
 	if err != nil {
 		return v, err
 	}
+	probe, endProbe := startProbe()
+	defer endProbe()
 	began, evaluated := time.Now(), false
 	judge := func(finished error) {
 		if evaluated {
@@ -80,6 +82,7 @@ func runDemo(ctx context.Context, cancel context.CancelCauseFunc, o options) (v 
 			finished = cause
 		}
 		v = d.collect.Verdict(expect(steps, d.pace), d.writes(), time.Since(began), finished)
+		v.CPUWait = probe.waited()
 		d.view.verdict(v)
 	}
 	judge(d.release(ctx, steps, func() { judge(nil) }))

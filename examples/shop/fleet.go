@@ -130,7 +130,14 @@ func (f *processGroup) stop(match func(*process) bool) error {
 		wg.Go(func() { errs[i] = p.stop() })
 	}
 	wg.Wait()
-	return errors.Join(errs...)
+	// Processes usually fail for the same reason, and each error has many lines.
+	switch errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil }); len(errs) {
+	case 0:
+		return nil
+	case 1:
+		return errs[0]
+	}
+	return fmt.Errorf("%d processes did not stop cleanly; the first: %w", len(errs), errs[0])
 }
 
 // stopAll stops the callers before the services, so that no call fails. The service that runs the

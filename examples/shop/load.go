@@ -95,8 +95,10 @@ func (l *load) ask(operation string) (*tally.Node, error) {
 	return tally.Decode(string(body))
 }
 
-// warmUp waits until 20 consecutive purchases have succeeded.
+// warmUp waits until 20 consecutive purchases have succeeded. A failure after startLimit is an error.
 func (l *load) warmUp(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	defer cancel()
 	var last error
 	for good := 0; good < 20; {
 		if _, last = l.ask(purchase); last == nil {

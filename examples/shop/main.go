@@ -17,6 +17,7 @@
 //	child.go, process.go, fleet.go, events.go   the child processes, which run the same program
 //	load.go                 the load at the gateway
 //	internal/tally          the checks: crossings, shares, drained processes, verdict
+//	machine.go              measures whether the machine is fast enough
 //	backend.go              the Nacos and RocketMQ of the demo
 //	view.go, board.go       the output in the terminal; panel.go: in a browser
 package main
@@ -36,11 +37,19 @@ import (
 )
 
 func main() {
-	if err := command(os.Args[1:]); err != nil {
+	switch err := command(os.Args[1:]); {
+	case errors.Is(err, errTooSlow): // the verdict has explained it
+		os.Exit(exitTooSlow)
+	case err != nil:
 		fmt.Fprintln(os.Stderr, "shop:", err)
 		os.Exit(1)
 	}
 }
+
+// exitTooSlow is the exit code of a run that has failed on a machine that is too slow.
+const exitTooSlow = 3
+
+var errTooSlow = errors.New("the machine is too slow")
 
 // options contains the command-line flags.
 type options struct {
@@ -89,7 +98,7 @@ func command(args []string) error {
 	defer cancel(nil)
 	go endWithInput(cancel)
 	verdict, err := runDemo(ctx, cancel, o)
-	if err != nil {
+	if err != nil && !verdict.IsTooSlow() { // on a slow machine, the servers may also close too late
 		return err
 	}
 	if o.json != "" {
@@ -100,6 +109,9 @@ func command(args []string) error {
 		if err := os.WriteFile(o.json, append(b, '\n'), 0o600); err != nil {
 			return err
 		}
+	}
+	if verdict.IsTooSlow() {
+		return errTooSlow
 	}
 	if !verdict.OK {
 		return errors.New("the release did not keep its promises")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 )
@@ -18,8 +19,8 @@ func jobsLine(j tally.Jobs) string {
 		j.Fires, j.Starts, j.Missed, j.Doubles, j.OnDrained, j.OldTokens)
 }
 
-// verdictLines returns the verdict as text.
-func verdictLines(v tally.Verdict) []string {
+// measurementLines returns what the run has measured.
+func measurementLines(v tally.Verdict) []string {
 	lines := []string{"", "step                                  channel   wanted blue   measured       interval        roots"}
 	for _, s := range v.Samples {
 		lines = append(lines, fmt.Sprintf("%-37s %-9s %8.1f %%  %8.2f %%  %6.2f … %6.2f %%  %7d",
@@ -34,6 +35,7 @@ func verdictLines(v tally.Verdict) []string {
 		messagesLine(v.Messages),
 		jobsLine(v.Jobs),
 		fmt.Sprintf("registry writes           %d of %d records for %d rule changes; without a change: %d", v.Writes.Writes, v.Writes.Records, v.Writes.Changes, len(v.Writes.Extra)),
+		fmt.Sprintf("waited for a CPU          %.0f %% of the worst %v", 100*v.CPUWait, delayWindow),
 	)
 	for _, version := range slices.Sorted(maps.Keys(v.Wrong)) {
 		lines = append(lines, fmt.Sprintf("wrong totals of %-9s %d, after the abort %d", version, v.Wrong[version], v.WrongLate))
@@ -41,13 +43,27 @@ func verdictLines(v tally.Verdict) []string {
 	for _, e := range v.Errors {
 		lines = append(lines, "  "+clip(e, 600))
 	}
-	lines = append(lines, "")
+	return append(lines, "")
+}
+
+// conclusionLines says whether the release has kept its promises, has broken one, or has run on a
+// machine that is too slow to tell.
+func conclusionLines(v tally.Verdict, verbose bool) (lines []string) {
 	if v.OK {
-		return append(lines, bold+greenText+"The release kept its promises."+plainText)
+		return []string{bold + greenText + "The release kept its promises." + plainText}
 	}
-	lines = append(lines, bold+redText+"The release did NOT keep its promises:"+plainText)
 	for _, f := range v.Failures {
 		lines = append(lines, "  "+f)
 	}
-	return lines
+	if !v.IsTooSlow() {
+		return slices.Insert(lines, 0, bold+redText+"The release did NOT keep its promises:"+plainText)
+	}
+	if !verbose {
+		lines = nil
+	}
+	first, _, _ := strings.Cut(v.Failures[0], "\n")
+	return append(lines,
+		fmt.Sprintf("%sThis machine is too slow for the shop:%s for %v, the shop waited for a CPU %.0f %% of the time.", bold, plainText, delayWindow, 100*v.CPUWait),
+		"That causes timeouts, so this run does not show whether the release keeps its promises. First failure: "+clip(first, 160),
+		"Run it again with two free cores; -v shows all measurements and failures.")
 }

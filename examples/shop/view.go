@@ -166,7 +166,11 @@ func (v *view) draw() {
 
 // verdict shows the verdict.
 func (v *view) verdict(verdict tally.Verdict) {
-	for _, l := range verdictLines(verdict) {
+	var lines []string
+	if !verdict.IsTooSlow() || v.demo.fleet.base.Verbose {
+		lines = measurementLines(verdict)
+	}
+	for _, l := range append(lines, conclusionLines(verdict, v.demo.fleet.base.Verbose)...) {
 		fmt.Fprintln(v.out, l)
 	}
 }

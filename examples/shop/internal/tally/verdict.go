@@ -35,6 +35,19 @@ type Verdict struct {
 	Jobs         Jobs             `json:"jobs"`
 	Errors       []string         `json:"errors"` // text of the first errors
 	Seconds      float64          `json:"seconds"`
+	// CPUWait is the part of the time, from 0 to 1, in which the shop waited for a CPU, in the worst
+	// period of the run. The caller of [Collector.Verdict] sets it.
+	CPUWait float64 `json:"cpuWait"`
+}
+
+// starvedFrom is the CPUWait from which the machine can cause timeouts.
+const starvedFrom = 0.6
+
+// IsTooSlow reports whether the run has failed in a way that the slow machine explains. Work on a
+// drained process and work that is done twice are failures of the release on any machine.
+func (v *Verdict) IsTooSlow() bool {
+	unsafe := v.OnDrained + v.Messages.OnDrained + v.Messages.TwoOwners + v.Jobs.OnDrained + v.Jobs.Doubles + v.Jobs.OldTokens
+	return !v.OK && v.CPUWait >= starvedFrom && unsafe == 0
 }
 
 // Expect describes a complete run of the release.
