@@ -87,7 +87,7 @@ func testHandoverByCommand(t *testing.T) {
 	c.expect("channel create checkout --services stock", exitOK)
 	c.expect("settings --jitter-max 10ms", exitOK)
 	c.expect("mq status checkout", exitOK, "no process of the channel's services consumes messages")
-	c.expect("mq status chekout", exitRefused, `there is no channel "chekout"`)
+	c.expect("mq status chekout", exitRefused, `there is no channel "chekout"; did you mean checkout?`)
 	startHelper(t, "TestMQProcesses", srv.Addr()+" "+broker.NameServerAddr())
 	c.comes("mq status checkout", "the consumers are there", has(exitOK, "1 blue + 1 green"))
 	c.expect("mq commit checkout", exitRefused, "stock@orders of service stock: prepare it first")

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -84,7 +86,7 @@ func (t Target) services(rules *sdk.Rules) ([]string, error) {
 	}
 	ch := rules.Channel(t.Channel)
 	if ch == nil {
-		return nil, fmt.Errorf("%w: there is no channel %q", ErrTarget, t.Channel)
+		return nil, fmt.Errorf("%w: there is no channel %q%s", ErrTarget, t.Channel, value.Meant(t.Channel, slices.Sorted(maps.Keys(rules.Index().Channels))...))
 	}
 	for _, s := range t.Services {
 		if !ch.Has(s) {
