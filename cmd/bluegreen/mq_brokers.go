@@ -18,8 +18,8 @@ import (
 
 // brokerFlags contains the addresses of RocketMQ and the credentials.
 type brokerFlags struct {
-	names string
-	user  primitive.Credentials
+	names, namespace string
+	user             primitive.Credentials
 
 	useTLS, isInsecure bool
 	caFile             string
@@ -29,6 +29,8 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.names, "name-server", env("BLUE_GREEN_ROCKETMQ_NAMESRV", env("NAMESRV_ADDR", "127.0.0.1:9876")), "host:port[;host:port] of RocketMQ's name servers")
 	flags.StringVar(&f.user.AccessKey, "mq-access-key", env("BLUE_GREEN_ROCKETMQ_ACCESS_KEY", ""), "access key of RocketMQ")
 	flags.StringVar(&f.user.SecretKey, "mq-secret-key", "", "secret key (better: BLUE_GREEN_ROCKETMQ_SECRET_KEY)")
+	flags.StringVar(&f.user.SecurityToken, "mq-security-token", "", "token of temporary keys (better: BLUE_GREEN_ROCKETMQ_SECURITY_TOKEN)")
+	flags.StringVar(&f.namespace, "mq-namespace", env("BLUE_GREEN_ROCKETMQ_NAMESPACE", ""), "instance of a managed RocketMQ 5, as in rmq5.Config.Namespace")
 	flags.BoolVar(&f.useTLS, "mq-tls", false, "use TLS with RocketMQ; implied by the other --mq-tls flags")
 	flags.StringVar(&f.caFile, "mq-tls-ca", "", "file of the CA of RocketMQ's certificates (default: the system's CAs)")
 	flags.BoolVar(&f.isInsecure, "mq-tls-insecure", false, "do not verify RocketMQ's certificates")
@@ -37,6 +39,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 func (f *brokerFlags) credentials() primitive.Credentials {
 	user := f.user
 	user.SecretKey = cmp.Or(user.SecretKey, value.Getenv("BLUE_GREEN_ROCKETMQ_SECRET_KEY"))
+	user.SecurityToken = cmp.Or(user.SecurityToken, value.Getenv("BLUE_GREEN_ROCKETMQ_SECURITY_TOKEN"))
 	return user
 }
 
@@ -78,7 +81,7 @@ func (f *brokerFlags) open(nameServers []string, user primitive.Credentials) (ha
 	if err != nil {
 		return nil, nil, err
 	}
-	a, err := rmq.NewAdminWithTLS(nameServers, user, secure)
+	a, err := rmq.OpenAdmin(rmq.AdminConfig{NameServers: nameServers, Credentials: user, TLS: secure, Namespace: f.namespace})
 	if err != nil {
 		return nil, nil, err
 	}

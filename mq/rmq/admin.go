@@ -24,17 +24,29 @@ type Admin struct {
 // NewAdmin returns an Admin for the cluster of the name servers, given as in [Config.NameServers].
 // Close it after use.
 func NewAdmin(nameServers []string, credentials primitive.Credentials) (*Admin, error) {
-	return NewAdminWithTLS(nameServers, credentials, nil)
+	return OpenAdmin(AdminConfig{NameServers: nameServers, Credentials: credentials})
 }
 
-// NewAdminWithTLS is [NewAdmin] for name servers and brokers that use TLS. With a nil configuration
-// it does not use TLS.
-func NewAdminWithTLS(nameServers []string, user primitive.Credentials, secure *tls.Config) (*Admin, error) {
-	nameServers, err := remoting.ParseNameServers(nameServers...)
+// AdminConfig contains the settings of an [Admin].
+type AdminConfig struct {
+	// NameServers contains addresses as in [Config.NameServers].
+	NameServers []string
+	// Credentials are used for brokers with access control.
+	Credentials primitive.Credentials
+	// TLS is the configuration for name servers and brokers that use TLS; nil: no TLS.
+	TLS *tls.Config
+	// Namespace is the instance of a managed RocketMQ 5, as in the Config of package rmq5; empty: none.
+	// The namespace of consumer.WithNamespace is part of the names instead.
+	Namespace string
+}
+
+// OpenAdmin is [NewAdmin] with all settings.
+func OpenAdmin(c AdminConfig) (*Admin, error) {
+	nameServers, err := remoting.ParseNameServers(c.NameServers...)
 	if err != nil {
 		return nil, fmt.Errorf("RocketMQ needs a name server: %w", err)
 	}
-	cluster := remoting.NewCluster(nameServers, remoting.Options{Credentials: credentials(user), TLS: secure})
+	cluster := remoting.NewCluster(nameServers, remoting.Options{Credentials: credentials(c.Credentials), TLS: c.TLS, Namespace: c.Namespace})
 	return &Admin{cluster: cluster, checkpoints: &checkpoints{of: map[remoting.Broker]*remoting.Checkpoints{}}}, nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/consumer"
+	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"go.opentelemetry.io/otel/metric"
 
 	"github.com/bluegreen-go/bluegreen/internal/meters"
@@ -115,6 +116,9 @@ func (c *Consumer) Shutdown() error {
 	}
 	return errors.Join(err, c.driver.Close())
 }
+
+// SetCredentials replaces the credentials, see [Driver.SetCredentials].
+func (c *Consumer) SetCredentials(user primitive.Credentials) { c.driver.SetCredentials(user) }
 
 // Suspend makes the consumer begin no further messages until [Consumer.Resume]. Running handlers
 // continue. As in the client, the consumer keeps its queues, so their messages wait.

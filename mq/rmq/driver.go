@@ -77,6 +77,7 @@ type Driver struct {
 	messages   *Messages
 	config     Config // completed from the options
 	settings   *settings
+	account    remoting.Account
 	connection remoting.Options
 	cluster    *remoting.Cluster
 	offsets    *pullloop.Offsets // nil unless it is broadcasting
@@ -137,11 +138,16 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 		set.close()
 		return nil, fmt.Errorf("RocketMQ consumer %s: %w", cmp.Or(d.config.Group, "options"), err)
 	}
-	d.connection = remoting.Options{Credentials: credentials(d.config.Credentials), TLS: set.tls}
+	d.SetCredentials(d.config.Credentials)
+	d.connection = remoting.Options{Credentials: &d.account, TLS: set.tls}
 	d.cluster = remoting.NewCluster(d.config.NameServers, d.connection)
 	d.life, d.end = context.WithCancel(context.Background())
 	return d, nil
 }
+
+// SetCredentials replaces the credentials for all later requests. Call it before temporary ones
+// expire. The driver keeps its connections and memberships.
+func (d *Driver) SetCredentials(c primitive.Credentials) { d.account.Set(credentials(c)) }
 
 // merge returns c, completed from the options.
 func (s *settings) merge(c Config) (_ Config, err error) {

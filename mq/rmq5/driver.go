@@ -46,7 +46,10 @@ type Config struct {
 	// that run in the process of a broker (local mode) do not answer these requests. Separate
 	// several addresses with ";".
 	NameServers string
-	// Credentials are used for clusters with access control.
+	// Namespace is the instance of a managed service that shares its endpoint, like NameSpace in the
+	// client's configuration; empty: none.
+	Namespace string
+	// Credentials are used for clusters with access control. [Driver.SetCredentials] renews them.
 	Credentials credentials.SessionCredentials
 	// TLS is the configuration for proxies that require TLS; nil: no TLS. It does not apply to
 	// Remoting.
@@ -121,21 +124,33 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	if c.Handlers == 0 {
 		c.Handlers = DefaultHandlers
 	}
-	signed := remoting.Credentials{AccessKey: c.Credentials.AccessKey, SecretKey: c.Credentials.AccessSecret, SecurityToken: c.Credentials.SecurityToken}
 	client := m.client()
 	d := &Driver{
 		messages: m, config: c, endpoints: endpoints, log: client.Logger(), names: clientid.New(client.Identity()),
-		proxies:  &proxies{config: c, conns: map[string]*grpc.ClientConn{}},
-		remoting: remoting.NewProxied(proxied, remoting.Options{Credentials: signed}),
+		proxies: &proxies{config: c, conns: map[string]*grpc.ClientConn{}},
 	}
+	d.SetCredentials(c.Credentials)
+	connection := remoting.Options{Credentials: &d.proxies.account, Namespace: c.Namespace}
+	d.remoting = remoting.NewProxied(proxied, connection)
 	if d.offsets = d.remoting; c.NameServers != "" {
 		names, err := remoting.ParseNameServers(c.NameServers)
 		if err != nil {
 			return nil, fmt.Errorf("RocketMQ consumer %s: name servers: %w", c.Group, err)
 		}
-		d.offsets = remoting.NewCluster(names, remoting.Options{Credentials: signed})
+		d.offsets = remoting.NewCluster(names, connection)
 	}
 	return d, nil
+}
+
+// SetCredentials replaces the credentials for all later requests. Call it before temporary ones
+// expire. The driver keeps its connections and memberships.
+func (d *Driver) SetCredentials(c credentials.SessionCredentials) {
+	d.proxies.account.Set(remoting.Credentials{AccessKey: c.AccessKey, SecretKey: c.AccessSecret, SecurityToken: c.SecurityToken})
+}
+
+// resource returns a topic or a group as requests name it.
+func (d *Driver) resource(name string) *v2.Resource {
+	return &v2.Resource{ResourceNamespace: d.config.Namespace, Name: name}
 }
 
 // parseProxies returns the addresses in a text as host:port. Proxies have no default port.

@@ -23,7 +23,7 @@ func (d *Driver) route(ctx context.Context, topic string) (brokers []*v2.Broker,
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	answer, err := checked(proxy.QueryRoute(ctx, &v2.QueryRouteRequest{Topic: &v2.Resource{Name: topic}, Endpoints: d.endpoints}))
+	answer, err := checked(proxy.QueryRoute(ctx, &v2.QueryRouteRequest{Topic: d.resource(topic), Endpoints: d.endpoints}))
 	if err != nil {
 		return nil, fmt.Errorf("route of topic %s: %w", topic, err)
 	}

@@ -159,8 +159,8 @@ func (l *line) receive(ctx context.Context, most int, filter *v2.FilterExpressio
 	ctx, cancel := context.WithTimeout(l.member.as(ctx), pollTime+pollMargin)
 	defer cancel()
 	stream, err := l.proxy.ReceiveMessage(ctx, &v2.ReceiveMessageRequest{
-		Group:        &v2.Resource{Name: l.member.group},
-		MessageQueue: &v2.MessageQueue{Topic: &v2.Resource{Name: l.place.topic}, Id: -1, Broker: &v2.Broker{Name: l.place.broker}},
+		Group:        l.member.driver.resource(l.member.group),
+		MessageQueue: &v2.MessageQueue{Topic: l.member.driver.resource(l.place.topic), Id: -1, Broker: &v2.Broker{Name: l.place.broker}},
 		BatchSize:    int32(most), FilterExpression: filter, InvisibleDuration: durationpb.New(invisible),
 	})
 	for err == nil {
@@ -224,7 +224,7 @@ func (l *line) confirmAll(all []*receipt) {
 	m, lost := l.member, 0
 	err := m.insist(func(ctx context.Context) error {
 		answer, err := l.proxy.AckMessage(ctx, &v2.AckMessageRequest{
-			Group: &v2.Resource{Name: m.group}, Topic: &v2.Resource{Name: l.place.topic}, Entries: all,
+			Group: m.driver.resource(m.group), Topic: m.driver.resource(l.place.topic), Entries: all,
 		})
 		if err != nil {
 			return err
@@ -263,7 +263,7 @@ func (l *line) change(r *receipt, after time.Duration) {
 	ctx, cancel := context.WithTimeout(m.as(m.calls), callTimeout)
 	defer cancel()
 	answer, err := checked(l.proxy.ChangeInvisibleDuration(ctx, &v2.ChangeInvisibleDurationRequest{
-		Group: &v2.Resource{Name: m.group}, Topic: &v2.Resource{Name: l.place.topic},
+		Group: m.driver.resource(m.group), Topic: m.driver.resource(l.place.topic),
 		MessageId: r.GetMessageId(), ReceiptHandle: r.GetReceiptHandle(), InvisibleDuration: durationpb.New(after),
 	}))
 	if err != nil {

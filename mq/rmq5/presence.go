@@ -86,12 +86,12 @@ func (p *presence) hear(stream v2.MessagingService_TelemetryClient) error {
 func (m *member) settings() *v2.Settings {
 	var entries []*v2.SubscriptionEntry
 	for _, s := range m.driver.subscribed() {
-		entries = append(entries, &v2.SubscriptionEntry{Topic: &v2.Resource{Name: s.topic}, Expression: s.filter})
+		entries = append(entries, &v2.SubscriptionEntry{Topic: m.driver.resource(s.topic), Expression: s.filter})
 	}
 	return &v2.Settings{
 		ClientType: v2.ClientType_PUSH_CONSUMER.Enum(), AccessPoint: m.driver.endpoints, RequestTimeout: durationpb.New(2 * pollMargin),
 		PubSub: &v2.Settings_Subscription{Subscription: &v2.Subscription{
-			Group: &v2.Resource{Name: m.group}, Subscriptions: entries, LongPollingTimeout: durationpb.New(pollTime),
+			Group: m.driver.resource(m.group), Subscriptions: entries, LongPollingTimeout: durationpb.New(pollTime),
 		}},
 	}
 }
@@ -136,7 +136,7 @@ func (p *presence) beat(t *talk) {
 			return
 		}
 		ctx, cancel := context.WithTimeout(p.member.as(p.member.calls), callTimeout)
-		_, err := checked(p.proxy.Heartbeat(ctx, &v2.HeartbeatRequest{Group: &v2.Resource{Name: p.member.group}, ClientType: v2.ClientType_PUSH_CONSUMER}))
+		_, err := checked(p.proxy.Heartbeat(ctx, &v2.HeartbeatRequest{Group: p.member.driver.resource(p.member.group), ClientType: v2.ClientType_PUSH_CONSUMER}))
 		cancel()
 		if err != nil {
 			return
@@ -149,6 +149,6 @@ func (p *presence) leave() error {
 	<-p.ended
 	ctx, cancel := context.WithTimeout(p.member.as(context.Background()), callTimeout)
 	defer cancel()
-	_, err := checked(p.proxy.NotifyClientTermination(ctx, &v2.NotifyClientTerminationRequest{Group: &v2.Resource{Name: p.member.group}}))
+	_, err := checked(p.proxy.NotifyClientTermination(ctx, &v2.NotifyClientTerminationRequest{Group: p.member.driver.resource(p.member.group)}))
 	return err
 }

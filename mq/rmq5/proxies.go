@@ -22,6 +22,8 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/resolver"
 	"google.golang.org/grpc/resolver/manual"
+
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 // callTimeout is the timeout for an answer of a proxy.
@@ -30,7 +32,8 @@ const callTimeout = 5 * time.Second
 // proxies contains the connections to proxies. It opens them on demand. Its methods may be called
 // concurrently.
 type proxies struct {
-	config Config
+	config  Config
+	account remoting.Account
 
 	mu     sync.Mutex
 	closed bool
@@ -99,10 +102,10 @@ func (p *proxies) as(ctx context.Context, clientID string) context.Context {
 	now := time.Now().UTC().Format("20060102T150405Z")
 	pairs := []string{
 		header.LanguageKey, header.LanguageValue, header.ProtocolKey, header.ProtocolValue, header.VersionKey, header.VersionValue,
-		header.ClintID, clientID, header.NameSpace, "", header.DateTime, now,
+		header.ClintID, clientID, header.NameSpace, p.config.Namespace, header.DateTime, now,
 	}
-	if c := p.config.Credentials; c.AccessKey != "" {
-		sign := hmac.New(sha1.New, []byte(c.AccessSecret))
+	if c := p.account.Get(); c.AccessKey != "" {
+		sign := hmac.New(sha1.New, []byte(c.SecretKey))
 		_, _ = sign.Write([]byte(now))
 		pairs = append(pairs, header.Authorization, fmt.Sprintf("%s %s=%s, %s=%s, %s=%s", header.EncryptHeader,
 			header.Credential, c.AccessKey, header.SignedHeaders, header.DateTime, header.Signature, hex.EncodeToString(sign.Sum(nil))))

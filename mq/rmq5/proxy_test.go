@@ -44,13 +44,17 @@ type group struct {
 // startProxy starts a proxy that has the given groups.
 func startProxy(t *testing.T, groups ...string) *proxy {
 	t.Helper()
+	return startProxyOn(t, grpc.NewServer(), groups...)
+}
+
+func startProxyOn(t *testing.T, server *grpc.Server, groups ...string) *proxy {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	do(t, err)
 	p := &proxy{addr: l.Addr().String(), groups: map[string]*group{}, more: make(chan struct{})}
 	for _, g := range groups {
 		p.groups[g] = &group{taken: map[string]*v2.Message{}, by: map[string]string{}}
 	}
-	server := grpc.NewServer()
 	v2.RegisterMessagingServiceServer(server, p)
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(l) }()

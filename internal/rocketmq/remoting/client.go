@@ -43,8 +43,11 @@ func HasCode(err error, code int) bool {
 
 // Options configures a [Client].
 type Options struct {
-	// Credentials sign each request. Without an access key, requests are not signed.
-	Credentials Credentials
+	// Credentials sign each request. With nil or without an access key, requests are not signed.
+	Credentials Signer
+	// Namespace is the instance for which a shared server handles each request; empty: none. Unlike
+	// the namespace of RocketMQ 4, it is not part of the names of topics and groups.
+	Namespace string
 	// TLS is the configuration for servers that use TLS; nil: no TLS.
 	TLS *tls.Config
 	// Timeout is the timeout of a request; zero: [DefaultTimeout].
@@ -140,7 +143,12 @@ func (c *Client) ask(ctx context.Context, limit time.Duration, addr string, code
 	if request.Fields == nil {
 		request.Fields = map[string]string{}
 	}
-	c.options.Credentials.sign(request)
+	if c.options.Namespace != "" { // as the Java client's namespaceV2; the signature covers it
+		request.Fields["nsd"], request.Fields["ns"] = "true", c.options.Namespace
+	}
+	if c.options.Credentials != nil {
+		c.options.Credentials.sign(request)
+	}
 	answer, err := c.exchange(ctx, addr, request)
 	if err != nil {
 		return nil, fmt.Errorf("%s at %s: %w", RequestName(code), addr, err)

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"maps"
 	"slices"
+	"sync/atomic"
 )
 
 // Credentials identify an account on a broker with access control.
@@ -13,6 +14,26 @@ type Credentials struct {
 	AccessKey, SecretKey string
 	SecurityToken        string // for temporary accounts
 }
+
+// Signer signs requests. [Credentials] and *[Account] implement it.
+type Signer interface{ sign(*Command) }
+
+// Account contains credentials that can be replaced while clients use them. The zero value has none.
+// Its methods may be called concurrently.
+type Account struct{ current atomic.Pointer[Credentials] }
+
+// Set replaces the credentials for all later requests.
+func (a *Account) Set(c Credentials) { a.current.Store(&c) }
+
+// Get returns the current credentials.
+func (a *Account) Get() Credentials {
+	if c := a.current.Load(); c != nil {
+		return *c
+	}
+	return Credentials{}
+}
+
+func (a *Account) sign(c *Command) { a.Get().sign(c) }
 
 // Header fields of a signed request.
 const (
