@@ -45,14 +45,21 @@ func (w *waitFlags) options(ctx context.Context, limit time.Duration, diag io.Wr
 	if w.poll == 0 {
 		return nil, nil // a command without these flags
 	}
-	replicas, dead, alive, err := w.roster(ctx, limit, diag)
+	replicas, err := parseReplicas(w.replicas)
 	if err != nil {
 		return nil, err
 	}
 	opts := []store.Option{
 		store.WithTimeout(w.timeout), store.WithForce(w.force), store.WithMixedVersions(w.mixed), store.WithNeutral(w.neutral), store.WithReplicas(replicas),
-		store.WithDead(dead...), store.WithAlive(alive), store.WithLinger(w.linger),
+		store.WithDead(w.dead...), store.WithLinger(w.linger),
 		store.WithAbortLimit(w.abort), store.WithPoll(w.poll),
+	}
+	if w.replicasHook != "" {
+		ask := func(ctx context.Context) (store.Inventory, error) { return w.inventory(ctx, limit, diag) }
+		if _, err := ask(ctx); err != nil { // a wrong command must fail now, not in the middle of a step
+			return nil, err
+		}
+		opts = append(opts, store.WithInventory(ask))
 	}
 	if w.quietFixed {
 		opts = append(opts, store.WithQuiet(w.quiet))

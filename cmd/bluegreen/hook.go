@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -80,24 +79,18 @@ func publishEnv(p store.Published) []string {
 	}
 }
 
-// roster runs the command of --replicas-hook to get the expected processes. Values of flags have
-// priority.
-func (w *waitFlags) roster(ctx context.Context, limit time.Duration, diag io.Writer) (replicas map[string]int, dead []string, alive map[string][]string, err error) {
-	replicas = map[string]int{}
-	if w.replicasHook != "" {
-		ctx, cancel := context.WithTimeout(ctx, limit)
-		defer cancel()
-		var out bytes.Buffer
-		if err := (shell.Command{Line: w.replicasHook, Out: &out, Diag: diag}).Run(ctx); err != nil {
-			return nil, nil, nil, fmt.Errorf("--replicas-hook: %w", err)
-		}
-		if replicas, dead, alive, err = parseRoster(out.String()); err != nil {
-			return nil, nil, nil, fmt.Errorf("--replicas-hook %q: %w", w.replicasHook, err)
-		}
+// inventory runs the command of --replicas-hook to get the expected processes.
+func (w *waitFlags) inventory(ctx context.Context, limit time.Duration, diag io.Writer) (found store.Inventory, err error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	var out bytes.Buffer
+	if err := (shell.Command{Line: w.replicasHook, Out: &out, Diag: diag}).Run(ctx); err != nil {
+		return found, fmt.Errorf("--replicas-hook: %w", err)
 	}
-	given, err := parseReplicas(w.replicas)
-	maps.Copy(replicas, given)
-	return replicas, append(dead, w.dead...), alive, err
+	if found.Replicas, found.Dead, found.Alive, err = parseRoster(out.String()); err != nil {
+		return found, fmt.Errorf("--replicas-hook %q: %w", w.replicasHook, err)
+	}
+	return found, nil
 }
 
 // parseRoster parses lines such as "order=2", "payment/blue=3", "dead BOOT" and "alive SERVICE

@@ -121,3 +121,13 @@ func TestShellIsBounded(t *testing.T) {
 		t.Errorf("got %v after %v, want the deadline", err, time.Since(began))
 	}
 }
+
+// The hook gives the count of the present moment, not that of the command's start.
+func TestReplicasHookIsAskedAgain(t *testing.T) {
+	asked := filepath.Join(t.TempDir(), "asked")
+	hook := script(t, "if [ -e "+asked+" ]; then echo order=1; else : >"+asked+"; echo order=2; fi\n")
+	withCLI(t, func(_ *testing.T, d *testCLI) {
+		d.must("channel create checkout --services order,payment")
+		d.must("activate checkout --replicas-hook " + hook)
+	})
+}

@@ -243,14 +243,11 @@ func (r *Runner) act(ctx context.Context, rec *Record, health *healthWatch) (in 
 			return r.watched(ctx, rec, Done, health.during(health.confirmed(r.do)))
 		}
 	case Holding:
-		return r.watched(ctx, rec, Elapsed, health.during(func(ctx context.Context, rec *Record) error {
+		return r.watched(ctx, rec, Elapsed, health.during(r.tracking(func(ctx context.Context, rec *Record) error {
 			return r.gates(ctx, rec, rec.Step().Gates, r.subject(rec, nil, nil), health.holdEnd)
-		}))
+		})))
 	}
-	if len(health.gates) == 0 {
-		return "", "", r.pause(ctx, r.poll)
-	}
-	return r.watched(ctx, rec, "", health.during(r.idle))
+	return r.watched(ctx, rec, "", health.during(r.tracking(r.idle)))
 }
 
 // idle blocks until ctx ends, or until a time window opens for a step that waits for one.

@@ -18,7 +18,8 @@ var ErrNotMissing = errors.New("no missing process has that boot id")
 // WithAlive sets the hosts on which processes of a service may run, by service. A missing process
 // on any other host counts as dead. This suits services in which each process has its own host
 // name, such as pods: the list then comes from the orchestrator. WithAlive does not affect
-// services without an entry. A process that reports never counts as dead.
+// services without an entry. A process that reports never counts as dead. For a list that changes
+// during the life of the store, use [WithInventory].
 func WithAlive(hosts map[string][]string) Option {
 	return optionFunc(func(c *config) {
 		c.alive = map[string]map[string]bool{}
@@ -31,7 +32,8 @@ func WithAlive(hosts map[string][]string) Option {
 	})
 }
 
-// applyDeadOptions records the processes that are dead according to [WithDead] and [WithAlive].
+// applyDeadOptions records the processes that are dead according to [WithDead], [WithAlive] and
+// [WithInventory].
 func (s *Store) applyDeadOptions(ro *roster.Roster) {
 	if ro.Began == 0 {
 		return
@@ -44,7 +46,11 @@ func (s *Store) applyDeadOptions(ro *roster.Roster) {
 		case s.cfg.dead[id.Boot]:
 			ro.DeclareDead(id.Boot, s.cfg.author, cmp.Or(s.cfg.note, "declared dead by the operator"))
 		case named && !hosts[id.Host]:
-			ro.DeclareDead(id.Boot, s.cfg.author, "its host "+id.Host+" is not among those of the service")
+			ro.DeclareDead(id.Boot, s.cfg.author, describeLostHost(id))
+		default:
+			if reason := s.cfg.inventory.answer().deathOf(m); reason != "" {
+				ro.DeclareDead(id.Boot, s.cfg.author, reason)
+			}
 		}
 	}
 }

@@ -90,12 +90,18 @@ func (r *operation) observe(ctx context.Context, f func(*roster.Roster) []Hold) 
 			ro.Observe(time.Now(), reports)
 		}
 		ro.MarkLeaving(left)
+	})
+	var unanswered []Hold
+	if err == nil && f != nil { // the first publish of an abort must not wait for the orchestrator
+		unanswered = r.refreshInventory(ctx)
+	}
+	r.roster.With(func(ro *roster.Roster) {
 		if err == nil {
 			r.applyDeadOptions(ro)
 		}
 		ro.ExcuseDeclaredDead(r.cfg.dead)
 		if f != nil {
-			holds = f(ro)
+			holds = append(f(ro), unanswered...)
 		}
 	})
 	if err != nil {

@@ -239,6 +239,7 @@ func (s *Store) Abort(ctx context.Context, channel string, color sdk.Color, hard
 	}
 	r.observe(ctx, nil)
 	if hard {
+		r.observe(ctx, noBlockers) // dead processes must not count in the proof that the other colour serves
 		next, err := WithdrawHard(r.doc.Channel, color)
 		if err := r.publish(ctx, next, err, "abort "+color.String()+" hard"); err != nil {
 			return nil, err

@@ -56,6 +56,7 @@ type config struct {
 	hooks              []hook
 	registry           func(ctx context.Context, services []string) (map[string][]Instance, error)
 	alive              map[string]map[string]bool
+	inventory          *inventorySource
 	progress           time.Duration
 	decided            int64
 }
@@ -213,10 +214,7 @@ func (s *Store) emit(e Event) {
 
 // need returns the least number of processes that a colour of a service must have.
 func (s *Store) need(service string, color sdk.Color) int {
-	if n, ok := s.cfg.replicas[service+"/"+color.String()]; ok {
-		return n
-	}
-	if n, ok := s.cfg.replicas[service]; ok {
+	if n, isSet := s.replicasOf(service, color); isSet {
 		return n
 	}
 	return 1
@@ -225,9 +223,8 @@ func (s *Store) need(service string, color sdk.Color) int {
 // hasReplicas reports whether an operator has set the number of processes of a colour of a
 // service.
 func (s *Store) hasReplicas(service string, color sdk.Color) bool {
-	_, ofColor := s.cfg.replicas[service+"/"+color.String()]
-	_, ofService := s.cfg.replicas[service]
-	return ofColor || ofService
+	_, isSet := s.replicasOf(service, color)
+	return isSet
 }
 
 // Doc is the current document of a channel in the backend.

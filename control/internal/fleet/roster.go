@@ -22,6 +22,8 @@ type Roster struct {
 // Member is a process of a [Roster].
 type Member struct {
 	Report sdk.Report // the last report
+	// AbsentSince is when the reports first lacked the process; zero while it reports.
+	AbsentSince time.Time
 
 	reportedAt time.Time // when Report arrived, by the local clock
 	firstSeen  time.Time
@@ -72,6 +74,24 @@ func (r *Roster) Observe(now time.Time, reports []sdk.Report) {
 			m.converged[c.Channel] = max(m.converged[c.Channel], c.Converged)
 		}
 	}
+	for _, m := range r.members {
+		if m.listed {
+			m.AbsentSince = time.Time{}
+		} else if m.AbsentSince.IsZero() {
+			m.AbsentSince = now
+		}
+	}
+}
+
+// LastDisappearance returns when the last missing process disappeared; zero if none is missing.
+func (r *Roster) LastDisappearance() (at time.Time) {
+	_, missing := r.Present()
+	for _, m := range missing {
+		if m.AbsentSince.After(at) {
+			at = m.AbsentSince
+		}
+	}
+	return at
 }
 
 // Disappeared returns the boot ids of members that are not in the reports, without those that are

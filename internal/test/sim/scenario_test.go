@@ -34,6 +34,7 @@ var scenarios = []scenario{
 	{"close, a process joins with an old file", func(seed uint64) config { return closing(seed, withJoin((*simulation).close)) }},
 	{"close, a drained process restarts", func(seed uint64) config { return closing(seed, (*simulation).closeAndRestart) }},
 	{"close, a gateway is cut off", func(seed uint64) config { return closing(seed, (*simulation).closeCutOff) }},
+	{"release, a late gateway is cut off", reporting((*simulation).closeLateCutOff)},
 	{"abort", func(seed uint64) config { return gray(seed, func(w *simulation) { w.abort(false) }) }},
 	{"abort, hard", func(seed uint64) config { return gray(seed, func(w *simulation) { w.abort(true) }) }},
 	{"ramp, all of a colour killed", func(seed uint64) config { return gray(seed, (*simulation).rampAndKill) }},
