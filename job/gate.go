@@ -242,6 +242,7 @@ func (g *Gate) Func(f func(context.Context) error) func() {
 func (g *Gate) call(ctx context.Context, lane string, attributes sdk.Attributes, f func(context.Context) error) (err error) {
 	ctx, span := otel.Tracer(spanScope).Start(ctx, "job "+g.name, trace.WithNewRoot())
 	defer span.End()
+	defer g.client.Activity().Track(sdk.KindJob, g.name).End()
 	ctx, trail := g.tracer.StartIn(ctx, lane, attributes)
 	if trail.Open(g.client.Activity()) {
 		defer trail.Close()

@@ -52,6 +52,7 @@ type Delivery struct {
 // message's request; the request is in flight during the call. Handle logs a panic of the handler
 // and returns false for it.
 func (c *Calls) Handle(ctx context.Context, trail *tracing.Trail, d Delivery, handler func(context.Context) bool) (succeeded bool) {
+	defer c.client.Activity().Track(sdk.KindMQ, c.base).End()
 	if trail.Open(c.client.Activity()) {
 		defer trail.Close()
 		trail.SetOperation(sdk.KindMQ, c.base)

@@ -190,6 +190,7 @@ type providerFilter struct {
 func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
 	f.running.Add(1)
 	defer f.running.Add(-1)
+	defer f.tracer.Client().Activity().Track("", inv.MethodName()).End()
 	text, found := inv.GetAttachment(tracing.Key)
 	if !found && f.tracer.Client().Rules().Asks() { // the caller has no SDK: this process decides the request
 		ctx = tracing.ContextWithAttributes(ctx, attachments(inv))

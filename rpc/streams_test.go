@@ -88,3 +88,24 @@ func TestOneWay(t *testing.T) {
 		t.Errorf("%d orders and %d payments are blue, want as many", starts(orders[0]), starts(payments[0]))
 	}
 }
+
+func TestStreamFromBeforeTheReleaseCounts(t *testing.T) {
+	t.Parallel()
+	before := active("checkout", 1, 1, 1, "order")
+	before.State = sdk.Idle
+	w := newTestRegistry(t, before)
+	cfg := w.config("order", "blue")
+	cfg.Provide = []string{"s.order"}
+	blue := w.launch(cfg)
+	gateway := w.gateway(1, "s.order")
+	if opened := gateway.Open("s.order", "", 3); len(opened.Errors) > 0 {
+		t.Fatal(opened.Errors)
+	}
+	w.publish(active("checkout", 2, 0, 1, "order"))
+	eventually.True(t, "the streams are counted and named", func() bool {
+		got := blue.State().Channels[0]
+		return got.InFlight.Blue == 3 && len(got.Tasks) == 1
+	})
+	gateway.Hang()
+	wantInFlight(t, blue, 0)
+}

@@ -15,6 +15,7 @@ type Activity struct {
 	mu       sync.Mutex // guards the replacement of counters
 	counters atomic.Pointer[map[string]*Counter]
 	onEdge   func(channel string, color Color) // inFlight changed 0→1 or 1→0
+	tasks    [taskShards]taskShard
 }
 
 // maxCounted limits the number of channels with a counter of their own. The names of channels

@@ -54,6 +54,7 @@ type Client struct {
 	reported     sentReport               // the last report
 	observations Sights                   // newest observations of the parts
 	links        Links
+	draining     chan struct{} // see Draining
 
 	report chan struct{} // wakes the report loop
 
@@ -125,7 +126,7 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 		loaded: make(chan struct{}), refresh: map[string]bool{},
 		requested: map[string]int64{}, subs: map[int]*subscription{}, progress: map[string]ChannelReport{}, reached: map[string]int64{}, loads: map[string]Load{},
 		report: make(chan struct{}, 1), cancel: cancel,
-		leaving: make(chan struct{}), goodbye: make(chan struct{}), stopped: make(chan struct{}),
+		leaving: make(chan struct{}), goodbye: make(chan struct{}), stopped: make(chan struct{}), draining: make(chan struct{}),
 		sourceOutage: outage{began: "bluegreen: the rules cannot be read", ended: "bluegreen: the rules can be read again"},
 	}
 	c.follower = follow.New(follow.Config{

@@ -160,6 +160,9 @@ func (c *Client) buildReport() (Report, []string) {
 			p.Starts = p.Starts.With(color, count.Starts(color))
 			p.InFlight = p.InFlight.With(color, count.InFlight(color))
 		}
+		if c.id.Color != Neutral && rules.ActiveChannel(c.id.Service) == ch {
+			c.addTasks(&p, ch)
+		}
 		p.Load = c.loads[ch.Name]
 		p.Undecided = max(1, count.undecided.Load())
 		r.Channels = append(r.Channels, p)

@@ -62,6 +62,9 @@ type ChannelReport struct {
 	// control/gate. The text is opaque. It is "" if the channel is idle or the process does not count
 	// them.
 	Outcomes string `json:",omitempty" yaml:",omitempty"`
+	// Tasks names some of the running work while the colour of the process has no share. See
+	// [Activity.Track].
+	Tasks []string `json:",omitempty" yaml:",omitempty"`
 }
 
 // Load is the load of a process from one active channel. It is zero before the first measurement.

@@ -91,6 +91,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !isProbe {
 		h.tracer.counters.outcomes.Received.Add(1)
 	}
+	defer h.tracer.client.Activity().Track("", r.URL.Path).End()
 	r, trail := h.begin(r)
 	if trail.Open(h.tracer.client.Activity()) {
 		defer trail.closeHandled(&hasReturned)

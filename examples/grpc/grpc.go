@@ -27,6 +27,7 @@ import (
 func Receive(tracer *tracing.Tracer) grpc.ServerOption {
 	return grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 		tracer.Wait(ctx)
+		defer tracer.Client().Activity().Track("", info.FullMethod).End()
 		text, found := "", false
 		if values := metadata.ValueFromIncomingContext(ctx, tracing.Key); len(values) > 0 {
 			text, found = values[0], true

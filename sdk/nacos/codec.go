@@ -104,7 +104,8 @@ type wireChannel struct {
 	Work []wireWork `json:"w,omitempty"`
 	Load *wireLoad  `json:"l,omitempty"`
 
-	Outcomes string `json:"o,omitempty"`
+	Outcomes string   `json:"o,omitempty"`
+	Tasks    []string `json:"t,omitempty"`
 }
 
 // wireLoad contains rates with one decimal.
@@ -163,7 +164,7 @@ func marshal(r *sdk.Report) (string, error) {
 		w.Channels = append(w.Channels, wireChannel{
 			Name: c.Channel, Revision: c.Revision, Hash: short(c.Hash), Converged: c.Converged, Blind: shortList(c.Blind),
 			InFlight: pairOf(c.InFlight), Starts: pairOf(c.Starts), Work: worksOf(c.Work), Load: loadOf(c.Load), Undecided: c.Undecided,
-			Outcomes: c.Outcomes,
+			Outcomes: c.Outcomes, Tasks: shortList(c.Tasks),
 		})
 	}
 	for _, x := range r.Uncoloured[:min(len(r.Uncoloured), maxSightings)] {
@@ -207,7 +208,7 @@ func unmarshal(text string) (sdk.Report, error) {
 		r.Channels = append(r.Channels, sdk.ChannelReport{
 			Channel: c.Name, Revision: c.Revision, Hash: c.Hash, Converged: c.Converged, Blind: c.Blind,
 			InFlight: c.InFlight.perColor(), Starts: c.Starts.perColor(), Work: works(c.Work), Load: c.Load.load(), Undecided: c.Undecided,
-			Outcomes: c.Outcomes,
+			Outcomes: c.Outcomes, Tasks: c.Tasks,
 		})
 	}
 	for _, x := range w.Uncoloured {

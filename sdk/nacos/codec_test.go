@@ -67,7 +67,7 @@ func drawReport(t *rapid.T) sdk.Report {
 			Channel: fmt.Sprint("channel-", i), Revision: rapid.Int64().Draw(t, "revision"), Hash: drawText(t, "hash"),
 			Converged: rapid.Int64().Draw(t, "converged"), Blind: drawList(t, "blind"),
 			InFlight: drawCounts(t, "in flight"), Starts: drawCounts(t, "starts"), Load: drawLoad(t),
-			Outcomes: rapid.StringMatching(`[A-Za-z0-9+/]{0,60}`).Draw(t, "outcomes"),
+			Outcomes: rapid.StringMatching(`[A-Za-z0-9+/]{0,60}`).Draw(t, "outcomes"), Tasks: drawList(t, "tasks"),
 		})
 	}
 	for range rapid.IntRange(0, 4).Draw(t, "sightings") {

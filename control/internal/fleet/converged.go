@@ -71,10 +71,20 @@ func (r *Roster) InFlight(channel string, color sdk.Color) (blockers []Blocker) 
 	for _, m := range present {
 		c, _ := m.Report.Of(channel)
 		if n := c.InFlight.Of(color); n != 0 {
-			blockers = append(blockers, Blocker{Busy, m.Report.Identity, fmt.Sprintf("%d %s requests in flight", n, color)})
+			blockers = append(blockers, Blocker{Busy, m.Report.Identity, describeInFlight(&m.Report, channel, color, n)})
 		}
 	}
 	return blockers
+}
+
+// describeInFlight returns the text for n requests in flight, with the names that the process has
+// reported.
+func describeInFlight(rep *sdk.Report, channel string, color sdk.Color, n int64) string {
+	text := fmt.Sprintf("%d %s requests in flight", n, color)
+	if c, _ := rep.Of(channel); rep.Identity.Color == color && len(c.Tasks) > 0 {
+		text += ": " + strings.Join(c.Tasks, ", ")
+	}
+	return text
 }
 
 // TooFew returns the colours for which fewer processes report than required.

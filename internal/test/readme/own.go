@@ -3,6 +3,7 @@ package readme
 import (
 	"context"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -32,10 +33,28 @@ func Own(ctx context.Context, client *sdk.Client, poller Poller) {
 // Warm starts work as a request of its own.
 func Warm(ctx context.Context, tracer *tracing.Tracer, warm func(context.Context) error) error {
 	// snippet: own request
+	defer tracer.Client().Activity().Track("warm", "prices").End() // also counts if the release begins later
 	ctx, trail := tracer.Start(ctx, nil)
 	if trail.Open(tracer.Client().Activity()) {
 		defer trail.Close()
 	}
 	return warm(ctx)
+	// end snippet
+}
+
+// Stream sends events until the colour of the process is drained.
+func Stream(app *bluegreen.App, events <-chan string, send func(string) error) error {
+	// snippet: endless stream
+	draining := app.Draining()
+	for {
+		select {
+		case <-draining:
+			return nil // the caller opens its next stream on the other colour
+		case event := <-events:
+			if err := send(event); err != nil {
+				return err
+			}
+		}
+	}
 	// end snippet
 }

@@ -173,6 +173,9 @@ func (p *process) handle(rq *request, n *node, text string) error {
 	if p.plain {
 		return p.work(context.WithValue(ctx, forwardKey{}, text), rq, n)
 	}
+	if !p.w.cfg.without.earlierWork {
+		defer p.client.Activity().Track("", n.service).End()
+	}
 	ctx, trail := p.tracer.Receive(ctx, text, text != "")
 	if trail.Open(p.client.Activity()) {
 		defer trail.Close()
@@ -186,7 +189,7 @@ func (p *process) work(ctx context.Context, rq *request, n *node) error {
 	if n.service == "X" && p.w.cfg.slow > 0 && p.random("slow", 4) == 0 {
 		think = p.delay("slow", p.w.cfg.slow)
 	}
-	time.Sleep(think)
+	time.Sleep(think + n.lasts)
 	if p.dead.Load() {
 		return errDead
 	}

@@ -162,6 +162,11 @@ func (c *checker) event(e store.Event) {
 			c.certified = c.certified.With(e.Certificate.Color, e.Certificate)
 			c.certificates++
 		})
+		for _, p := range c.w.living() {
+			if n := p.running.Load(); n > 0 && p.id.Color == e.Certificate.Color && !p.dead.Load() && c.isCertified(p.id.Color) {
+				c.violate("I3", "%s is certified while it handles %d requests", p.id.Boot, n)
+			}
+		}
 	}
 }
 

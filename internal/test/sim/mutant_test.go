@@ -31,6 +31,7 @@ func TestMutantsAreCaught(t *testing.T) {
 			func(seed uint64) config { return opening(seed, (*simulation).open) }, "I1"},
 		{"C3: zero at the colour only", mutant{zeroAtCallers: true},
 			func(seed uint64) config { c := quiet(closing(seed, (*simulation).close)); c.slow = 600; return c }, "I1"},
+		{"C3: work from before the release is not counted", mutant{earlierWork: true}, reporting((*simulation).closeWithStreams), "I3"},
 		{"C4: no decision at the root", mutant{rootDecision: true},
 			func(seed uint64) config { return gray(seed, (*simulation).ramp) }, "I1"},
 		{"C5: an old file is good enough", mutant{freshStart: true},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -13,6 +14,7 @@ type node struct {
 	service  string
 	calls    []*node
 	parallel bool
+	lasts    time.Duration // additional time in the handler, as for a stream
 }
 
 func step(service string, calls ...*node) *node { return &node{service: service, calls: calls} }

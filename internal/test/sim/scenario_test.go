@@ -29,6 +29,7 @@ var scenarios = []scenario{
 	{"release, some callers do not report", measured((*simulation).closeAfterActivation)},
 	{"release, a process restarts", reporting(withRestart((*simulation).closeAfterActivation))},
 	{"release, a process joins with an old file", reporting(withJoin((*simulation).closeAfterActivation))},
+	{"release, streams from before", reporting((*simulation).closeWithStreams)},
 	{"release, aborted", reporting((*simulation).abortAfterActivation)},
 	{"close, a process restarts", func(seed uint64) config { return closing(seed, withRestart((*simulation).close)) }},
 	{"close, a process joins with an old file", func(seed uint64) config { return closing(seed, withJoin((*simulation).close)) }},
@@ -122,6 +123,15 @@ func (w *simulation) activate() {
 func (w *simulation) closeAfterActivation() {
 	w.activate()
 	w.close()
+}
+
+// closeWithStreams opens long streams before the release begins.
+func (w *simulation) closeWithStreams() {
+	for _, p := range w.find("C-") {
+		stream := &node{service: "C", lasts: w.delay(3000)}
+		w.flights.Go(func() { _ = p.handle(w.request("stream", stream), stream, "") })
+	}
+	w.closeAfterActivation()
 }
 
 func (w *simulation) abortAfterActivation() {

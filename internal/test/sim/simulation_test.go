@@ -32,6 +32,7 @@ type mutant struct {
 	views         bool // C1: a process counts as converged without a check of its views
 	starting      bool // C2: consumers and jobs start with the registration
 	zeroAtCallers bool // C3: in-flight requests are counted only in the colour's own processes
+	earlierWork   bool // C3: work without a decision is not counted
 	secondZero    bool // C3: only one zero round
 	rootDecision  bool // C4: the first process that knows the channel decides
 	freshStart    bool // C5: a process may start with an old last-good file

@@ -1,0 +1,68 @@
+package store
+
+import (
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func TestCloseWaitsForWorkFromBeforeTheRelease(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.shop()
+		stream := w.Clients["order-blue-1"].Activity().Track("", "Watch")
+		defer w.Clients["order-green-2"].Activity().Track("", "Watch").End()
+		if _, err := w.store.Activate(w.ctx, "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
+			t.Fatal(err)
+		}
+		_, err := w.store.Close(w.ctx, "checkout", sdk.Blue)
+		if held := mustFail[*WaitError](t, err, "order-blue-1", "1 blue requests in flight: Watch").Holds; len(held) != 1 {
+			t.Errorf("got blockers %v, want only the stream on blue", held)
+		}
+		w.later(30*time.Second, stream.End)
+		if c, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil || !c.Drained {
+			t.Errorf("after the end of the stream: got %+v, %v, want a certificate", c, err)
+		}
+	})
+}
+
+func TestStreamThatEndsWithTheDrain(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.shop()
+		blue, green := w.Clients["order-blue-1"], w.Clients["order-green-2"]
+		stream, draining := blue.Activity().Track("", "Watch"), blue.Draining()
+		go func() {
+			defer stream.End()
+			select {
+			case <-draining:
+			case <-w.ctx.Done():
+			}
+		}()
+		wantDraining := func(when string, err error, want bool) {
+			t.Helper()
+			if err != nil {
+				t.Fatalf("%s: %v", when, err)
+			}
+			if b, g := isClosed(blue.Draining()), isClosed(green.Draining()); b != want || g {
+				t.Errorf("%s: blue drains: %t, green: %t, want %t and false", when, b, g, want)
+			}
+		}
+		_, err := w.store.Activate(w.ctx, "checkout", sdk.Release{ID: "r1", Stable: sdk.Green})
+		wantDraining("activate", err, false)
+		_, err = w.store.Close(w.ctx, "checkout", sdk.Blue)
+		wantDraining("close", err, true)
+		_, err = w.store.Open(w.ctx, "checkout", sdk.Blue)
+		wantDraining("open", err, true)
+		_, err = w.store.Share(w.ctx, "checkout", sdk.Both(1))
+		wantDraining("share", err, false)
+	})
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}

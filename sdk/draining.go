@@ -1,0 +1,39 @@
+package sdk
+
+import "slices"
+
+// isWithdrawn reports whether the rules give a colour no new work: it has no share, no consumer
+// groups, no jobs and no guests.
+func (c *Channel) isWithdrawn(color Color) bool {
+	hasGuests := c.Passes != nil && slices.ContainsFunc(c.Passes.Guests, func(g Guest) bool { return g.Color == color })
+	return c.Closing(color) && c.Stage.Of(color) <= Registered && !hasGuests
+}
+
+// Draining returns a channel that is closed while the colour of this process is being drained or is
+// drained. A handler of an endless stream should return then, because the drain waits for it. The
+// caller's next stream goes to the other colour.
+//
+// Call Draining for each stream: when the colour gets work again, it returns a new channel.
+func (c *Client) Draining() <-chan struct{} {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.draining
+}
+
+// updateDraining closes or replaces the channel of [Client.Draining].
+func (c *Client) updateDraining(r *Rules) {
+	ch := r.ActiveChannel(c.id.Service)
+	isDraining := ch != nil && c.id.Color != Neutral && ch.isWithdrawn(c.id.Color)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	select {
+	case <-c.draining:
+		if !isDraining {
+			c.draining = make(chan struct{})
+		}
+	default:
+		if isDraining {
+			close(c.draining)
+		}
+	}
+}
