@@ -39,6 +39,9 @@ type Subject struct {
 type Asker struct {
 	// Agents returns the reports of the processes.
 	Agents func(ctx context.Context) ([]sdk.Report, error)
+	// CompleteReports replaces Agents for all gates except health, which counts missing processes
+	// itself. It returns an error while reports are missing that may come back. It may be nil.
+	CompleteReports func(ctx context.Context, channel string) ([]sdk.Report, error)
 	// Document returns the published document of a channel.
 	Document func(ctx context.Context, channel string) (*sdk.Channel, error)
 	// Client sends the HTTP requests; nil: [http.DefaultClient].
@@ -59,7 +62,7 @@ func (k *Asker) Check(ctx context.Context, g *plan.Gate, s Subject) Answer {
 	case *plan.Query:
 		return k.query(ctx, c, s)
 	case *plan.ErrorLogs:
-		return k.agents(ctx, func(reports []sdk.Report) Answer { return Logs(c, s.Channel, s.Color, reports) })
+		return k.agents(ctx, s.Channel, func(reports []sdk.Report) Answer { return Logs(c, s.Channel, s.Color, reports) })
 	case *plan.Headroom:
 		return k.headroom(ctx, c, s)
 	case *plan.Split:
@@ -78,29 +81,35 @@ func (k *Asker) headroom(ctx context.Context, h *plan.Headroom, s Subject) Answe
 	if s.Takeover == nil {
 		return passes("no colour gets more")
 	}
-	return k.agents(ctx, func(reports []sdk.Report) Answer { return Headroom(h, *s.Takeover, reports) })
+	return k.agents(ctx, s.Channel, func(reports []sdk.Report) Answer { return Headroom(h, *s.Takeover, reports) })
 }
 
 func (k *Asker) split(ctx context.Context, split *plan.Split, s Subject) Answer {
 	ch, err := k.Document(ctx, s.Channel)
 	if err != nil {
-		return noAnswer(err)
+		return incomplete(err)
 	}
-	return k.agents(ctx, func(reports []sdk.Report) Answer { return Split(split, ch, reports) })
+	return k.agents(ctx, s.Channel, func(reports []sdk.Report) Answer { return Split(split, ch, reports) })
 }
 
 func (k *Asker) score(ctx context.Context, score *plan.Score, s Subject) Answer {
 	answers := make([]Answer, len(score.Of))
 	for i := range score.Of {
-		answers[i] = k.Check(ctx, score.Of[i].Gate(), s)
+		if answers[i] = k.Check(ctx, score.Of[i].Gate(), s); answers[i].IsIncomplete {
+			return answers[i]
+		}
 	}
 	return Total(score, answers)
 }
 
-func (k *Asker) agents(ctx context.Context, evaluate func([]sdk.Report) Answer) Answer {
-	reports, err := k.Agents(ctx)
+func (k *Asker) agents(ctx context.Context, channel string, evaluate func([]sdk.Report) Answer) Answer {
+	read := k.Agents
+	if k.CompleteReports != nil {
+		read = func(ctx context.Context) ([]sdk.Report, error) { return k.CompleteReports(ctx, channel) }
+	}
+	reports, err := read(ctx)
 	if err != nil {
-		return noAnswer(fmt.Errorf("agents: %w", err))
+		return incomplete(fmt.Errorf("agents: %w", err))
 	}
 	return evaluate(reports)
 }
@@ -149,7 +158,7 @@ func (k *Asker) get(ctx context.Context, url string) Answer {
 
 // warm checks all conditions that are set.
 func (k *Asker) warm(ctx context.Context, w *plan.WarmUp, s Subject) Answer {
-	return k.agents(ctx, func(reports []sdk.Report) Answer {
+	return k.agents(ctx, s.Channel, func(reports []sdk.Report) Answer {
 		if w.Uptime > 0 {
 			if a := Uptime(w.Uptime, time.Now(), s.Services, s.Color, reports); a.Verdict != Passes {
 				return a

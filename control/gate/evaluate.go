@@ -30,14 +30,17 @@ type Answer struct {
 	Verdict Verdict
 	Score   float64 // from 0 to 1; only if Verdict is Passes or Fails
 	Text    string  // for display
+	// IsIncomplete means that the Verdict is NoAnswer because the gate needs the rules or the reports
+	// of processes, and these have not come back yet.
+	IsIncomplete bool
 }
 
 func passes(format string, args ...any) Answer {
-	return Answer{Passes, 1, fmt.Sprintf(format, args...)}
+	return Answer{Verdict: Passes, Score: 1, Text: fmt.Sprintf(format, args...)}
 }
 
 func fails(format string, args ...any) Answer {
-	return Answer{Fails, 0, fmt.Sprintf(format, args...)}
+	return Answer{Verdict: Fails, Text: fmt.Sprintf(format, args...)}
 }
 
 func noData(format string, args ...any) Answer {
@@ -45,6 +48,10 @@ func noData(format string, args ...any) Answer {
 }
 
 func noAnswer(err error) Answer { return Answer{Verdict: NoAnswer, Text: err.Error()} }
+
+func incomplete(err error) Answer {
+	return Answer{Verdict: NoAnswer, Text: err.Error(), IsIncomplete: true}
+}
 
 // Number checks that all results of a query are within its limits. It ignores results that are NaN.
 func Number(q *plan.Query, results []float64) Answer {
@@ -143,9 +150,9 @@ func Total(s *plan.Score, members []Answer) Answer {
 	const rounding = 1e-9
 	switch {
 	case most/weights < s.Floor-rounding:
-		return Answer{Fails, sum / weights, fmt.Sprintf("scores %.2f, below %g: %s", most/weights, s.Floor, strings.Join(texts, ", "))}
+		return Answer{Verdict: Fails, Score: sum / weights, Text: fmt.Sprintf("scores %.2f, below %g: %s", most/weights, s.Floor, strings.Join(texts, ", "))}
 	case missing.Verdict != Passes:
 		return missing
 	}
-	return Answer{Passes, sum / weights, fmt.Sprintf("scores %.2f: %s", sum/weights, strings.Join(texts, ", "))}
+	return Answer{Verdict: Passes, Score: sum / weights, Text: fmt.Sprintf("scores %.2f: %s", sum/weights, strings.Join(texts, ", "))}
 }

@@ -31,7 +31,7 @@ func TestNumberIsGraded(t *testing.T) {
 
 func TestTotal(t *testing.T) {
 	s := &plan.Score{Floor: 0.7, Of: []plan.Member{{Name: "a", Weight: 3}, {Name: "b", Floor: 0.2}}}
-	ok, half, low, bad := Answer{Passes, 1, ""}, Answer{Fails, 0.5, ""}, Answer{Fails, 0.1, ""}, Answer{Fails, 0, ""}
+	ok, half, low, bad := Answer{Verdict: Passes, Score: 1}, Answer{Verdict: Fails, Score: 0.5}, Answer{Verdict: Fails, Score: 0.1}, Answer{Verdict: Fails, Score: 0}
 	none, down := Answer{Verdict: NoData}, Answer{Verdict: NoAnswer}
 	for _, tt := range []struct {
 		a, b Answer
@@ -57,7 +57,7 @@ func TestTotalIsMonotonic(t *testing.T) {
 		var answers []Answer
 		for range rapid.IntRange(1, 5).Draw(t, "members") {
 			s.Of = append(s.Of, plan.Member{Weight: rapid.Float64Range(0, 5).Draw(t, "weight"), Floor: rapid.Float64Range(0, 1).Draw(t, "own")})
-			answers = append(answers, Answer{Fails, rapid.Float64Range(0, 1).Draw(t, "score"), ""})
+			answers = append(answers, Answer{Verdict: Fails, Score: rapid.Float64Range(0, 1).Draw(t, "score")})
 		}
 		before := Total(s, answers)
 		i := rapid.IntRange(0, len(answers)-1).Draw(t, "which")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -182,6 +183,9 @@ func (r *Runner) ask(ctx context.Context, a *asked, s gate.Subject) error {
 	if answer.Verdict != a.said.Verdict || answer.Text != a.said.Text {
 		r.report(Said{a.gate.Name, s.Step, answer})
 	}
+	if answer.IsIncomplete != a.said.IsIncomplete {
+		a.without = time.Time{} // the two kinds of wait have limits of their own
+	}
 	a.said = answer
 	a.next = time.Now().Add(orDefault(a.gate.Every, plan.DefaultGateEvery))
 	return a.take(answer)
@@ -223,7 +227,11 @@ func (a *asked) take(answer gate.Answer) error {
 		a.without = time.Now()
 	}
 	a.passed = false
-	left := time.Until(a.without.Add(orDefault(a.gate.Patience, plan.DefaultGatePatience)))
+	patience := orDefault(a.gate.Patience, plan.DefaultGatePatience)
+	if answer.IsIncomplete {
+		patience = max(patience, outageLimit+documents.ReconnectTime)
+	}
+	left := time.Until(a.without.Add(patience))
 	switch {
 	case left > 0:
 		a.next = time.Now().Add(min(left, time.Until(a.next)))

@@ -90,7 +90,7 @@ func (r *Runner) withOutageRetries() *Runner {
 	p.id, p.claim = rand.Text()[:8], &ownClaim{}
 	p.store = r.store.With(store.WithRetryTimeout(outageLimit))
 	if p.checker == nil {
-		p.checker = &gate.Asker{Agents: p.store.Agents, Document: p.document, Load: p.store.Load}
+		p.checker = &gate.Asker{Agents: p.store.Agents, CompleteReports: p.store.CompleteReports, Document: p.document, Load: p.store.Load}
 	} else {
 		p.checker = &serialChecker{p.checker, make(chan struct{}, 1)}
 	}

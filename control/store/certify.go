@@ -32,7 +32,7 @@ func (r *operation) certify(ctx context.Context, color sdk.Color) (*Certificate,
 	if r.doc.Stage.Of(color) != sdk.Out {
 		return nil, fmt.Errorf("channel %s: %s is %s: %w", r.doc.Name, color, r.doc.Stage.Of(color), ErrNotDrained)
 	}
-	out, began := r.doc.Revision, time.Now()
+	out, elapsed := r.doc.Revision, r.documents().Stopwatch()
 	own := fleet.OfColor(r.doc.Channel, color)
 	if err := r.awaitConverged(ctx); err != nil {
 		return nil, err
@@ -53,14 +53,14 @@ func (r *operation) certify(ctx context.Context, color sdk.Color) (*Certificate,
 			return r.issueCertificate(ctx, color, out, r.cfg.quiet)
 		}
 		r.emit(Restarted{r.doc.Name, "quiet time of " + color.String(), moved})
-		if time.Since(began) < r.cfg.timeout {
+		if elapsed() < r.cfg.timeout {
 			continue
 		}
 		if r.cfg.force {
 			r.forcedWaits = append(r.forcedWaits, "quiet time: "+summarizeBlockers(moved))
 			return r.issueCertificate(ctx, color, out, r.cfg.quiet)
 		}
-		return nil, &WaitError{Channel: r.doc.Name, What: color.String() + " to stay quiet", Revision: r.doc.Revision, After: time.Since(began), Holds: moved}
+		return nil, &WaitError{Channel: r.doc.Name, What: color.String() + " to stay quiet", Revision: r.doc.Revision, After: elapsed(), Holds: moved}
 	}
 }
 

@@ -78,7 +78,7 @@ func (s *Store) loadOperation(ctx context.Context, channel string) (*operation, 
 // observe updates the roster from the current reports. Then it calls f under the roster's lock. It
 // returns the blockers that f finds and the number of reports.
 func (r *operation) observe(ctx context.Context, f func(*roster.Roster) []Hold) (holds []Hold, processes int) {
-	reports, err := r.backend.Agents(ctx)
+	reports, err := r.readReports(ctx)
 	var left []string
 	if err == nil {
 		var gone []string

@@ -84,7 +84,7 @@ func (r *operation) awaitAllReport(ctx context.Context) error {
 // process reports and the registry, if there is one.
 func (r *operation) awaitBeforePublish(ctx context.Context, what string, cond func(*roster.Roster) []Hold) error {
 	end, err := barrier.Barrier[Hold]{
-		Limit: r.cfg.timeout, Interval: barrier.Every[Hold](registryReadInterval),
+		Limit: r.cfg.timeout, Elapsed: r.documents().Stopwatch(), Interval: barrier.Every[Hold](registryReadInterval),
 		Check: func(ctx context.Context) ([]Hold, error) {
 			if err := r.readRegistry(ctx); err != nil {
 				return nil, err

@@ -117,7 +117,9 @@ func WithAbortLimit(d time.Duration) Option { return optionFunc(func(c *config) 
 // never responded to it, or if the backend refuses the request.
 func WithRetryTimeout(d time.Duration) Option { return optionFunc(func(c *config) { c.retryFor = d }) }
 
-// WithTimeout limits each wait. The default is 2 minutes.
+// WithTimeout limits each wait. The default is 2 minutes. An outage of the backend does not count,
+// up to the limit of [WithRetryTimeout], and neither do the 45 s after it in which processes
+// reconnect.
 func WithTimeout(d time.Duration) Option { return optionFunc(func(c *config) { c.timeout = d }) }
 
 // WithForce lets an operation continue after a wait that has exceeded its limit. The [Passed]

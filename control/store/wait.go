@@ -24,6 +24,7 @@ func (r *operation) await(ctx context.Context, what string, limit time.Duration,
 	var readTime time.Duration
 	end, _ := barrier.Barrier[Hold]{ // Check returns no error
 		Limit:    limit,
+		Elapsed:  r.documents().Stopwatch(),
 		Interval: func(s waitState) time.Duration { return r.pollInterval(s.After, readTime) },
 		Check: func(ctx context.Context) (holds []Hold, _ error) {
 			began := time.Now()

@@ -45,10 +45,10 @@ func (r *operation) untilSecondRound() time.Duration {
 // zeroRounds waits until two rounds of new reports show no work of the colour in flight, and no
 // work has started between them. The time of [WithSettle] passes between the rounds.
 func (r *operation) zeroRounds(ctx context.Context, color sdk.Color, limit time.Duration) error {
-	began := time.Now()
+	elapsed := r.documents().Stopwatch()
 	name := r.doc.Name
 	for {
-		if err := r.awaitNoneInFlight(ctx, color, limit-time.Since(began)); err != nil {
+		if err := r.awaitNoneInFlight(ctx, color, limit-elapsed()); err != nil {
 			return err
 		}
 		var before map[string]certificate.Counts
@@ -72,8 +72,8 @@ func (r *operation) zeroRounds(ctx context.Context, color sdk.Color, limit time.
 		}
 		r.firstRound = nil
 		r.emit(Restarted{name, "zero rounds of " + color.String(), moved})
-		if time.Since(began) >= limit && !r.cfg.force {
-			return &WaitError{Channel: name, What: color.String() + " to go silent", Revision: r.doc.Revision, After: time.Since(began), Holds: moved}
+		if elapsed() >= limit && !r.cfg.force {
+			return &WaitError{Channel: name, What: color.String() + " to go silent", Revision: r.doc.Revision, After: elapsed(), Holds: moved}
 		}
 	}
 }
@@ -98,10 +98,10 @@ func (r *operation) firstRefreshInterval() time.Duration {
 // awaitNoneInFlight waits until no process has work of the colour in flight. It asks for new
 // reports when the current ones may be outdated.
 func (r *operation) awaitNoneInFlight(ctx context.Context, color sdk.Color, limit time.Duration) error {
-	began := time.Now()
+	elapsed := r.documents().Stopwatch()
 	for interval := r.firstRefreshInterval(); ; interval = min(2*interval, maxRefreshInterval) {
-		slice := min(interval, limit-time.Since(began))
-		last := slice >= limit-time.Since(began)
+		slice := min(interval, limit-elapsed())
+		last := slice >= limit-elapsed()
 		sub := *r
 		if !last {
 			cfg := *r.Store
@@ -114,7 +114,7 @@ func (r *operation) awaitNoneInFlight(ctx context.Context, color sdk.Color, limi
 		r.forcedWaits = sub.forcedWaits
 		w, isWait := errors.AsType[*WaitError](err)
 		if isWait {
-			w.After = time.Since(began) // not only the last interval
+			w.After = elapsed() // not only the last interval
 		}
 		if err == nil || last || !isWait || w.Cause != nil {
 			return err

@@ -25,6 +25,8 @@ type Barrier[B Blocker] struct {
 	Check func(context.Context) ([]B, error)
 	// Limit ends the wait at the first check after this time. With 0, there is exactly one check.
 	Limit time.Duration
+	// Elapsed returns the time that counts against Limit; nil: all time since the wait began.
+	Elapsed func() time.Duration
 	// Interval returns the pause before the next check.
 	Interval func(State[B]) time.Duration
 	// Blocked is called after each check that found blockers, and may be nil. An error ends the
@@ -52,7 +54,11 @@ func (b Barrier[B]) Wait(ctx context.Context) (s State[B], err error) {
 		if b.Blocked != nil {
 			s.Cause = b.Blocked(s)
 		}
-		if s.Cause != nil || s.After >= b.Limit || !pause.For(ctx, b.Interval(s)) {
+		elapsed := s.After
+		if b.Elapsed != nil {
+			elapsed = b.Elapsed()
+		}
+		if s.Cause != nil || elapsed >= b.Limit || !pause.For(ctx, b.Interval(s)) {
 			s.After, s.Cause = time.Since(began), cmp.Or(context.Cause(ctx), s.Cause)
 			return s, nil
 		}

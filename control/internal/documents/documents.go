@@ -26,6 +26,7 @@ type Backend interface {
 // State is the state that clients of the same backend share. The zero value is ready for use.
 type State struct {
 	revisions revisionQueue
+	outages   outages
 
 	answered atomic.Bool // the backend has answered a request
 	written  sync.Map    // document → the content that a client has published last
@@ -55,8 +56,11 @@ func (c Client) Retry(ctx context.Context, subject string, f func() error) error
 			c.State.answered.Store(true)
 			return nil
 		}
-		if errors.Is(err, sdk.ErrConflict) || errors.Is(err, sdk.ErrPermanent) || ctx.Err() != nil ||
-			!c.State.answered.Load() || time.Since(began) >= c.RetryFor {
+		if errors.Is(err, sdk.ErrConflict) || errors.Is(err, sdk.ErrPermanent) || ctx.Err() != nil {
+			return err
+		}
+		c.State.RecordOutage()
+		if !c.State.answered.Load() || time.Since(began) >= c.RetryFor {
 			return err
 		}
 		if !warned {
