@@ -18,7 +18,7 @@ const FullWeight = 100
 type State struct {
 	Enabled    bool
 	Weight     int // the instance's weight, 1..10000; 0: both weights stay as registered
-	MetaWeight int // metadata "weight", 0..10000; 0 only while the colour is registered with share 0
+	MetaWeight int // metadata "weight", 0..10000; 0 only with share 0 or an unexpected version
 	Governed   bool
 }
 
@@ -51,6 +51,8 @@ func (s State) String() string {
 // after each change of a weight, dubbo-go 3.3.2 callers without the SDK open a new connection to
 // the instance, and triple never closes the old one.
 //
+// A process with another version than the channel names has the lowest weight.
+//
 // full is the full weight: [FullWeight] or a multiple of it, up to 10000.
 func Wanted(rules *sdk.Rules, id sdk.Identity, full int) State {
 	switch {
@@ -65,6 +67,9 @@ func Wanted(rules *sdk.Rules, id sdk.Identity, full int) State {
 	}
 	if ch := rules.ActiveChannel(id.Service); ch != nil {
 		s.MetaWeight = weight(ch.Share.Of(id.Color), ch.Share.Of(id.Color.Other()), full)
+		if !ch.IsExpectedVersion(id.Service, id.Color, id.Version) {
+			s.MetaWeight = 0
+		}
 		s.Weight = max(1, s.MetaWeight)
 	}
 	return s

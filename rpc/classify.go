@@ -43,7 +43,7 @@ type classifier struct {
 // instanceMetadata contains the metadata of an application's instance that the SDK needs. dubbo-go
 // does not pass them to callers that subscribe by application, and instances without the SDK have
 // them nowhere else.
-type instanceMetadata struct{ service, color, lane, proto string }
+type instanceMetadata struct{ service, color, lane, proto, version string }
 
 // forDirectory returns the function that classifies the instances of one directory. The function
 // logs a warning, once each, for invalid colours and for keys of a later version.
@@ -54,7 +54,7 @@ func (c *classifier) forDirectory(directory *common.URL, log *slog.Logger) func(
 		if url == nil || isDirect(url) {
 			return view.Class{}
 		}
-		own := instanceMetadata{url.GetParam(registry.KeyService, ""), url.GetParam(registry.KeyColor, ""), url.GetParam(registry.KeyLane, ""), url.GetParam(registry.KeyProto, "")}
+		own := instanceMetadata{url.GetParam(registry.KeyService, ""), url.GetParam(registry.KeyColor, ""), url.GetParam(registry.KeyLane, ""), url.GetParam(registry.KeyProto, ""), url.GetParam(registry.KeyVersion, "")}
 		switch {
 		case own.service != "":
 		case url.GetParam(constant.InterfaceKey, "") == "": // one of several registries, which lists its own instances
@@ -64,7 +64,7 @@ func (c *classifier) forDirectory(directory *common.URL, log *slog.Logger) func(
 		case url.GetParam(keyNameless, "") == "":
 			own.service = url.GetParam(constant.ApplicationKey, "")
 		}
-		return view.Class{Service: own.service, Color: c.color(own, address(url.Ip, url.Port), log), Lane: own.lane}
+		return view.Class{Service: own.service, Color: c.color(own, address(url.Ip, url.Port), log), Lane: own.lane, Version: own.version}
 	}
 }
 
@@ -72,7 +72,7 @@ func (c *classifier) forDirectory(directory *common.URL, log *slog.Logger) func(
 func (s instanceMetadata) under(own instanceMetadata) instanceMetadata {
 	return instanceMetadata{
 		service: cmp.Or(own.service, s.service), color: cmp.Or(own.color, s.color),
-		lane: cmp.Or(own.lane, s.lane), proto: cmp.Or(own.proto, s.proto),
+		lane: cmp.Or(own.lane, s.lane), proto: cmp.Or(own.proto, s.proto), version: cmp.Or(own.version, s.version),
 	}
 }
 
@@ -148,7 +148,7 @@ func (c *classifier) learn(service string, list []model.Instance) []model.Instan
 	}
 	addresses := map[string]instanceMetadata{}
 	for _, x := range list {
-		is := instanceMetadata{cmp.Or(x.Metadata[registry.KeyService], service), x.Metadata[registry.KeyColor], x.Metadata[registry.KeyLane], x.Metadata[registry.KeyProto]}
+		is := instanceMetadata{cmp.Or(x.Metadata[registry.KeyService], service), x.Metadata[registry.KeyColor], x.Metadata[registry.KeyLane], x.Metadata[registry.KeyProto], x.Metadata[registry.KeyVersion]}
 		for _, port := range ports(x) {
 			addresses[address(x.Ip, strconv.Itoa(port))] = is
 		}

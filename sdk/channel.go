@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -56,6 +57,9 @@ type Channel struct {
 	// Salt selects which keys and percentages get the new code first. If it is empty, the release
 	// ID takes its place, so that each release begins with different users.
 	Salt string `yaml:"salt,omitempty" json:"salt,omitempty"`
+	// Versions has the version of each service on each colour during a release, by service; "": any
+	// version. A process with another one gets no calls while its colour has other processes.
+	Versions *PerColor[map[string]string] `yaml:"versions,omitempty" json:"versions,omitempty"`
 	// Attributes lists the attributes that rules may use; empty: any.
 	Attributes []string    `yaml:"attributes,flow,omitempty" json:"attributes,omitempty"`
 	Entry      []EntryRule `yaml:"entry,omitempty" json:"entry,omitempty"`
@@ -202,6 +206,9 @@ func (c *Channel) Clone() *Channel {
 	d.Rings = slices.Clone(c.Rings)
 	for i := range d.Rings {
 		d.Rings[i].In = slices.Clone(d.Rings[i].In)
+	}
+	if c.Versions != nil {
+		d.Versions = &PerColor[map[string]string]{maps.Clone(c.Versions.Blue), maps.Clone(c.Versions.Green)}
 	}
 	if c.Passes != nil {
 		d.Passes = &Passes{slices.Clone(c.Passes.Keys), slices.Clone(c.Passes.Guests)}

@@ -37,7 +37,7 @@ type Identity struct {
 	Service string    // the application that is deployed and restarted as one
 	Color   Color     // half of the service that the process belongs to
 	Lane    string    // lane that the process serves; "": the baseline
-	Version string    // deployed version; informational
+	Version string    // deployed version; see [Channel.Versions]
 	Host    string    // host name
 	PID     int       // process id on Host
 	Boot    string    // random ID, new at each start

@@ -29,6 +29,7 @@ func (w *waitFlags) add(cmd *cobra.Command) *cobra.Command {
 	f.DurationVar(&w.timeout, "timeout", 2*time.Minute, "time limit of each wait")
 	f.BoolVar(&w.force, "force", false, "continue when a wait exceeds its limit; the certificate records it")
 	f.BoolVar(&w.neutral, "allow-neutral", false, "accept processes without a colour in the channel; they are never drained")
+	f.BoolVar(&w.mixed, "mixed-versions", false, "accept different versions within a colour, and at the end of a release between the colours")
 	f.StringSliceVar(&w.replicas, "replicas", nil, "required processes of each colour: order=2,payment/blue=3 (default 1; for a deployment as many as were certified)")
 	f.StringVar(&w.replicasHook, "replicas-hook", "", `shell command that prints such entries, one a line, and "dead BOOT" or "alive SERVICE HOST"; --replicas wins`)
 	f.StringSliceVar(&w.dead, "dead", nil, "boot ids of processes that are known to be dead")

@@ -127,7 +127,7 @@ paused, has failed or was aborted, or no process runs it), and 11 if it was give
 				if err != nil {
 					return err
 				}
-				return a.showRelease(rec, healthOf(cmd.Context(), s, rec), r.Attended(cmd.Context(), rec))
+				return a.showRelease(rec, healthOf(cmd.Context(), s, rec), r.Attended(cmd.Context(), rec), faultsOf(cmd.Context(), s, rec)...)
 			})
 		},
 	}
@@ -152,7 +152,7 @@ func healthOf(ctx context.Context, s *store.Store, rec *run.Record) *gate.Health
 
 // showRelease prints a release and any problem with the processes that run it. It returns nil only
 // if the release is completed.
-func (a *app) showRelease(rec *run.Record, health *gate.Health, attended error) error {
+func (a *app) showRelease(rec *run.Record, health *gate.Health, attended error, faults ...store.Hold) error {
 	var err error
 	problem := ""
 	if attended != nil {
@@ -163,7 +163,8 @@ func (a *app) showRelease(rec *run.Record, health *gate.Health, attended error) 
 			*run.Record
 			Unattended string       `json:"unattended,omitempty"`
 			Health     *gate.Health `json:"health,omitempty"`
-		}{rec, problem, health})
+			Faults     []store.Hold `json:"faults,omitempty"`
+		}{rec, problem, health, faults})
 	} else {
 		a.printf("%s: release %s is %s since %s\n", rec.Channel, rec.Release(), rec.State.Status, rec.Since.Format(time.RFC3339))
 		if rec.State.Why != "" {
@@ -183,6 +184,9 @@ func (a *app) showRelease(rec *run.Record, health *gate.Health, attended error) 
 		if problem != "" {
 			a.printf("problem: %s\n", problem)
 		}
+		for _, h := range faults {
+			a.printf("problem: %s\n", h)
+		}
 		if next := rec.Legal(); len(next) > 0 {
 			a.printf("possible commands: %s\n", inputs(next))
 		}
@@ -194,7 +198,23 @@ func (a *app) showRelease(rec *run.Record, health *gate.Health, attended error) 
 	if err != nil {
 		return err
 	}
+	if len(faults) > 0 {
+		attended = errPerson
+	}
 	return unfinished(rec, attended)
+}
+
+// faultsOf returns the faults of the processes that stop a release. It returns none if the release
+// is over or the channel cannot be read.
+func faultsOf(ctx context.Context, s *store.Store, rec *run.Record) []store.Hold {
+	if rec.State.Over() {
+		return nil
+	}
+	st, err := s.Status(ctx, rec.Channel)
+	if err != nil {
+		return nil
+	}
+	return st.Faults
 }
 
 // sayCommand returns a command that gives an operator's input to a release.

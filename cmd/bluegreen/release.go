@@ -179,7 +179,6 @@ func (a *app) finishCommand() *cobra.Command {
 			return a.move(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Finish(cmd.Context(), args[0]) })
 		},
 	}
-	cmd.Flags().BoolVar(&a.waits.mixed, "mixed-versions", false, "accept different versions on the two colours")
 	return a.waits.add(cmd)
 }
 

@@ -115,10 +115,10 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 	case Done:
 		return m.done(s, refuse)
 	case Fail:
-		if s.Status != Running && s.Status != Aborting {
+		if s.Status != Running && s.Status != Holding && s.Status != Aborting {
 			return refuse("nothing is being done")
 		}
-		if s.Status == Running {
+		if s.Status != Aborting {
 			s.Status = Failed
 		}
 		return s, nil // the runner retries an abort

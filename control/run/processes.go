@@ -2,25 +2,59 @@ package run
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/barrier"
 )
 
 // trackInterval is the time between two checks of the processes while no step is in progress.
 const trackInterval = 5 * time.Second
 
-// tracking returns a function that calls f, and keeps the roster up to date until f returns.
+// errFault stops a hold: the release must not continue without an operator.
+var errFault = errors.New("the release cannot continue with these processes")
+
+// maxFaults is the number of faults that the reason of a failure names.
+const maxFaults = 3
+
+// tracking returns a function that calls f, and keeps the roster up to date until f returns. In a
+// hold, a fault of the processes cancels f and becomes the error. In the other states the release
+// waits already, and its next step checks the processes.
 func (r *Runner) tracking(f func(context.Context, *Record) error) func(context.Context, *Record) error {
 	return func(ctx context.Context, rec *Record) error {
-		ctx, cancel := context.WithCancel(ctx)
+		ctx, cancel := context.WithCancelCause(ctx)
 		var tracker sync.WaitGroup
-		defer tracker.Wait()
-		defer cancel()
 		tracker.Go(func() {
 			for r.pause(ctx, trackInterval) == nil {
-				_ = r.at(rec).TrackProcesses(ctx, rec.Channel) // the next step reports a channel that cannot be read
+				faults, _ := r.at(rec).TrackProcesses(ctx, rec.Channel) // the next step reports a channel that cannot be read
+				if len(faults) > 0 && rec.State.Status == Holding {
+					cancel(fmt.Errorf("%w: %s", errFault, strings.Join(barrier.Describe(faults, maxFaults), "; ")))
+				}
 			}
 		})
-		return f(ctx, rec)
+		err := f(ctx, rec)
+		cancel(nil)
+		tracker.Wait()
+		if fault := context.Cause(ctx); errors.Is(fault, errFault) {
+			return fault
+		}
+		return err
+	}
+}
+
+// openedCode returns the code that a colour must run when the record's step opens it.
+func openedCode(rec *Record) store.Deployment {
+	switch step := rec.Step(); {
+	case step.Phase == plan.Ramping:
+		return store.Deployment{Services: rec.plan.Deploy.Services, Version: rec.plan.Deploy.Version}
+	case rec.State.Back && !rec.State.Deployed:
+		return store.Deployment{IsUnchanged: true}
+	default:
+		return store.Deployment{Like: step.Color.Other()}
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -50,4 +53,67 @@ func TestProcessThatIsCutOffWhileTheReleaseWaitsIsExpected(t *testing.T) {
 			t.Errorf("got %+v, want a step that fails because the process is missing", rec.State)
 		}
 	})
+}
+
+// replace restarts the process of a service and colour with another version, as a GitOps tool does.
+func (w *testCluster) replace(service string, c sdk.Color, version string) {
+	defer func() { <-time.After(10 * time.Second) }() // until it has reported
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	sdktest.Shutdown(w.t, w.clients[service+"/"+c.String()])
+	w.start(service, c, version)
+}
+
+func TestOldCodeOnTheNewColourStopsTheRelease(t *testing.T) {
+	for name, tt := range map[string]struct {
+		plan string
+		at   Status
+	}{"while it waits": {manualPlan, Waiting}, "in a hold": {shopPlan, Holding}} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(t *testing.T, w *testCluster) {
+				rec, _ := until(t, w, tt.plan, tt.at)
+				stoppedAt := rec.State.At
+				w.replace("order", sdk.Blue, "v1")
+				if tt.at == Waiting {
+					w.promote()
+					stoppedAt++
+				}
+				before := w.published()
+				rec, _ = until(t, w, tt.plan, Failed)
+				if want := `has version "v1", but blue must have "v2"`; !strings.Contains(rec.State.Why, want) || rec.State.At != stoppedAt || w.published() != before {
+					t.Fatalf("got %+v, want a failure at step %d with %q and no publish", rec.State, stoppedAt, want)
+				}
+				w.replace("order", sdk.Blue, "v2")
+				if _, err := w.runner().Say(t.Context(), "checkout", Retry, ""); err != nil {
+					t.Fatal(err)
+				}
+				if rec, _ = until(t, w, tt.plan, Completed); rec.State.Status != Completed {
+					t.Errorf("after the repair: %+v", rec.State)
+				}
+			})
+		})
+	}
+}
+
+// The version of the plan must hold when the colour is opened, not only when it was deployed.
+func TestVersionChangesBetweenDeploymentAndOpen(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		text := strings.Replace(shopPlan, "warm: 10s", "warm: 10s, version: v2", 1) + "gates: [{name: warm, warmUp: {uptime: 1s}}]\n"
+		rec, _ := until(t, w, text, Failed, WithChecker(checkerFunc(func(s gate.Subject) {
+			if s.Step == "open blue" {
+				w.replace("order", sdk.Blue, "v1")
+			}
+		})))
+		if rec.Step().String() != "open blue" || !strings.Contains(rec.State.Why, `is "v1", not "v2"`) {
+			t.Errorf("got %+v at %s, want that open blue fails", rec.State, rec.Step())
+		}
+	})
+}
+
+// checkerFunc passes every gate.
+type checkerFunc func(gate.Subject)
+
+func (f checkerFunc) Check(_ context.Context, _ *plan.Gate, s gate.Subject) gate.Answer {
+	f(s)
+	return gate.Answer{}
 }

@@ -68,10 +68,14 @@ func (r *Runner) do(ctx context.Context, rec *Record) error {
 			_, err = s.Fence(ctx, channel)
 		}
 		if err == nil {
-			_, err = s.Open(ctx, channel, step.Color)
+			_, err = s.OpenDeployed(ctx, channel, step.Color, openedCode(rec))
 		}
+	case plan.Person:
+		err = s.WaitFaultless(ctx, channel)
 	case plan.DeployTo:
-		err = r.deploy(ctx, s, rec, doc.Channel)
+		if err = s.WaitFaultless(ctx, channel); err == nil {
+			err = r.deploy(ctx, s, rec, doc.Channel)
+		}
 	case plan.Finish:
 		if _, err = s.Fence(ctx, channel); err == nil {
 			_, err = s.Finish(ctx, channel)
@@ -89,7 +93,7 @@ func (r *Runner) abort(ctx context.Context, rec *Record) error {
 		return err
 	}
 	if doc.Stage.Of(first.Other()) == sdk.Out {
-		if _, err := s.Open(ctx, rec.Channel, first.Other()); err != nil {
+		if _, err := s.OpenDeployed(ctx, rec.Channel, first.Other(), store.Deployment{IsUnchanged: true}); err != nil {
 			return err
 		}
 	}

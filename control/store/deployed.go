@@ -31,6 +31,9 @@ type Deployment struct {
 	Like sdk.Color
 	// Warm is the time that each process must be up.
 	Warm time.Duration
+	// IsUnchanged tells [Store.OpenDeployed] that there was no deployment. The colour must still have
+	// the versions that it had when it was last in.
+	IsUnchanged bool
 }
 
 // WaitDeployed waits until every service of the channel has enough processes of the colour, and

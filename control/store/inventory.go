@@ -116,15 +116,18 @@ func (s *Store) replicasOf(service string, color sdk.Color) (n int, isSet bool) 
 
 // TrackProcesses adds the processes that report now to the stored roster of the channel's release.
 // Operations do this while they wait. Call it between them, so that a process which starts and
-// loses its connection in that time is expected later.
-func (s *Store) TrackProcesses(ctx context.Context, channel string) error {
+// loses its connection in that time is expected later. It returns the faults of the processes, see
+// [Status.Faults].
+func (s *Store) TrackProcesses(ctx context.Context, channel string) (faults []Hold, err error) {
 	r, err := s.loadOperation(ctx, channel)
 	if err != nil || !r.doc.IsActive() {
-		return err
+		return nil, err
 	}
-	r.observe(ctx, nil)
+	if unreadable, _ := r.observe(ctx, nil); len(unreadable) == 0 {
+		r.roster.With(func(ro *roster.Roster) { faults = r.faults(ro, sdk.Colors[:]...) })
+	}
 	r.trySaveRoster(ctx, true)
-	return nil
+	return faults, nil
 }
 
 // noBlockers is a condition that always holds. With it, observe asks the orchestrator as for a wait.

@@ -48,12 +48,12 @@ func TestLateProcessIsDeadOnlyWhenItsHostIsGone(t *testing.T) {
 		// It starts, is seen and loses the backend while the first answer is still fresh.
 		w.memory.PutAgent(report("late", "order", sdk.Green, 9, sdk.ChannelReport{}))
 		o.change(func() { o.hosts = append(o.hosts, "host") })
-		if err := s.TrackProcesses(w.ctx, "checkout"); err != nil {
+		if _, err := s.TrackProcesses(w.ctx, "checkout"); err != nil {
 			t.Fatal(err)
 		}
 		<-time.After(time.Second)
 		w.memory.RemoveAgent("late")
-		if err := s.TrackProcesses(w.ctx, "checkout"); err != nil {
+		if _, err := s.TrackProcesses(w.ctx, "checkout"); err != nil {
 			t.Fatal(err)
 		}
 		_, err := s.Close(w.ctx, "checkout", sdk.Green)

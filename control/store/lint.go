@@ -188,6 +188,7 @@ func (s *Store) lintAgents(ctx context.Context, doc Doc, reports []sdk.Report) (
 	r := roster.New()
 	r.Observe(time.Now(), reports)
 	if doc.IsActive() {
+		findings = append(findings, s.lintFaults(r, doc.Channel)...)
 		for _, h := range publicBlockers(r.Unconverged(doc.followed(), s.need)) {
 			severity := Notice
 			if h.Kind == Differs {

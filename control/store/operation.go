@@ -153,6 +153,7 @@ func (r *operation) publish(ctx context.Context, next *sdk.Channel, stepErr erro
 	if err := r.setFence(next); err != nil {
 		return err
 	}
+	r.allowAnyVersion(next)
 	return r.publishKeepingFence(ctx, next, note)
 }
 

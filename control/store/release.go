@@ -51,6 +51,7 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 				return r.doc, err
 			}
 		}
+		r.recordVersions(next, sdk.Colors[:]...)
 		if err := r.saveRoster(ctx, true); err != nil { // before the first publish, so that no process of the release is forgotten
 			return r.doc, err
 		}
@@ -69,7 +70,15 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 
 // Open brings in a colour that is out. It returns when all processes have converged with the
 // colour registered. The colour has no share yet; [Store.Share] sets one.
+//
+// Open first waits until each service has one version on the colour. From then on, a process with
+// another version is a fault: see [sdk.Channel.Versions].
 func (s *Store) Open(ctx context.Context, channel string, color sdk.Color) (Doc, error) {
+	return s.OpenDeployed(ctx, channel, color, Deployment{})
+}
+
+// OpenDeployed is like [Store.Open], but also waits for the versions that a deployment requires.
+func (s *Store) OpenDeployed(ctx context.Context, channel string, color sdk.Color, d Deployment) (Doc, error) {
 	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
 		return Doc{}, err
@@ -83,10 +92,13 @@ func (s *Store) Open(ctx context.Context, channel string, color sdk.Color) (Doc,
 		if err := r.refuseUncoloured(); err != nil {
 			return r.doc, err
 		}
-		if err := r.awaitConverged(ctx); err != nil {
+		if err := r.awaitOpenable(ctx, color, d); err != nil {
 			return r.doc, err
 		}
 		next, err := Register(r.doc.Channel, color)
+		if err == nil && !d.IsUnchanged {
+			r.recordVersions(next, color)
+		}
 		if err := r.publish(ctx, next, err, "open "+color.String()); err != nil {
 			return r.doc, err
 		}
@@ -111,6 +123,9 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 	}
 	next, err := Split(r.doc.Channel, share)
 	if err != nil {
+		return r.doc, err
+	}
+	if err := r.awaitNoFaults(ctx, withShare(share)...); err != nil {
 		return r.doc, err
 	}
 	for _, c := range sdk.Colors {
@@ -139,6 +154,9 @@ func (s *Store) Promote(ctx context.Context, channel string, color sdk.Color) (D
 	}
 	if !r.doc.IsActive() || r.doc.Stage.Of(color) != sdk.Full {
 		next, err := Promote(r.doc.Channel, color)
+		if err == nil {
+			err = r.awaitNoFaults(ctx, color)
+		}
 		if err := r.publish(ctx, next, err, "promote "+color.String()); err != nil {
 			return r.doc, err
 		}
@@ -162,7 +180,9 @@ func (s *Store) Close(ctx context.Context, channel string, color sdk.Color) (*Ce
 		return nil, err
 	}
 	if r.doc.Stage.Of(color) != sdk.Out {
-		r.observe(ctx, nil)
+		if err := r.awaitNoFaults(ctx, color.Other()); err != nil {
+			return nil, err
+		}
 		if err := r.refuseUncoloured(); err != nil {
 			return nil, err
 		}
@@ -235,7 +255,7 @@ func (s *Store) Abort(ctx context.Context, channel string, color sdk.Color, hard
 		return nil, err
 	}
 	if r.doc.Stage.Of(color) == sdk.Out {
-		return r.certify(ctx, color)
+		return r.certifyAborted(ctx, color)
 	}
 	r.observe(ctx, nil)
 	if hard {
@@ -244,7 +264,7 @@ func (s *Store) Abort(ctx context.Context, channel string, color sdk.Color, hard
 		if err := r.publish(ctx, next, err, "abort "+color.String()+" hard"); err != nil {
 			return nil, err
 		}
-		return r.certify(ctx, color)
+		return r.certifyAborted(ctx, color)
 	}
 	if r.doc.Share.Of(color) > 0 || r.doc.Stage.Of(color) > sdk.Registered || hasGuests(r.doc.Channel, color) {
 		next, err := Withdraw(r.doc.Channel, color)
@@ -258,7 +278,7 @@ func (s *Store) Abort(ctx context.Context, channel string, color sdk.Color, hard
 	if err := r.takeOut(ctx, color, "abort"); err != nil {
 		return nil, err
 	}
-	return r.certify(ctx, color)
+	return r.certifyAborted(ctx, color)
 }
 
 // awaitWithinAbortLimit waits for the zero rounds, but not longer than the abort limit. After the

@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -10,12 +11,14 @@ import (
 
 // Status is the current state of a channel: its document, its processes and its certificates.
 type Status struct {
-	Channel      *sdk.Channel   `json:"channel"`
-	Hash         string         `json:"hash"`
-	Processes    []Process      `json:"processes"`
-	Others       int            `json:"others"`    // number of processes outside the channel
-	Converged    int            `json:"converged"` // number of all processes that have converged
-	Holds        []Hold         `json:"holds"`     // current blockers of a wait
+	Channel   *sdk.Channel `json:"channel"`
+	Hash      string       `json:"hash"`
+	Processes []Process    `json:"processes"`
+	Others    int          `json:"others"`    // number of processes outside the channel
+	Converged int          `json:"converged"` // number of all processes that have converged
+	Holds     []Hold       `json:"holds"`     // current blockers of a wait
+	// Faults lists those of the Holds that stop a release until an operator acts: see [Outdated].
+	Faults       []Hold         `json:"faults,omitempty"`
 	Certificates []*Certificate `json:"certificates,omitempty"`
 	Unreadable   string         `json:"unreadable,omitempty"` // why the process reports could not be read
 }
@@ -89,7 +92,11 @@ func (s *Store) StatusWith(ctx context.Context, channel string, reports []sdk.Re
 		}
 		st.Processes = append(st.Processes, process(doc, rep))
 	}
-	st.Holds = publicBlockers(s.currentRoster(ctx, doc, reports).Unconverged(doc.followed(), s.need))
+	ro := s.currentRoster(ctx, doc, reports)
+	if unreadable == nil {
+		st.Faults = s.faultsOf(ro, doc.Channel, sdk.Colors[:]...)
+	}
+	st.Holds = slices.Concat(st.Faults, publicBlockers(ro.Unconverged(doc.followed(), s.need)))
 	st.Processes = sortProcesses(st.Processes)
 	for _, c := range sdk.Colors {
 		cert, err := s.checkCertificate(ctx, doc, c, reports)

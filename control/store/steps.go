@@ -220,7 +220,7 @@ func Deactivate(cur *sdk.Channel) (*sdk.Channel, error) {
 			cur.Stage.Blue, cur.Stage.Green, cur.Share.Blue, cur.Share.Green)
 	}
 	next := nextRevision(cur)
-	next.State, next.Passes = sdk.Idle, nil
+	next.State, next.Passes, next.Versions = sdk.Idle, nil, nil
 	return validated(next)
 }
 

@@ -127,8 +127,8 @@ func WithTimeout(d time.Duration) Option { return optionFunc(func(c *config) { c
 // colour is drained.
 func WithForce(on bool) Option { return optionFunc(func(c *config) { c.force = on }) }
 
-// WithMixedVersions lets a release finish while the colours of a service report
-// different versions.
+// WithMixedVersions lets a release continue and finish while the processes of a service report
+// different versions. After the next publish, processes of any version get calls.
 func WithMixedVersions(on bool) Option {
 	return optionFunc(func(c *config) { c.allowMixedVersions = on })
 }

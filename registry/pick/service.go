@@ -98,7 +98,7 @@ func (s *Service) classify(in *model.Instance) view.Class {
 	if name == "" {
 		name = s.name
 	}
-	return view.Class{Service: name, Color: color, Lane: in.Metadata[registry.KeyLane]}
+	return view.Class{Service: name, Color: color, Lane: in.Metadata[registry.KeyLane], Version: in.Metadata[registry.KeyVersion]}
 }
 
 // Call is one call with all its attempts. All methods may be called concurrently.

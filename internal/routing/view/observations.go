@@ -21,7 +21,7 @@ func (v *View[T]) Sights(into *sdk.Sights, address func(T) (string, bool)) {
 			return
 		}
 		for _, x := range v.All() {
-			if at, ok := address(x); ok && v.ClassOf(x) == (Class{Service: name}) {
+			if at, ok := address(x); ok && v.ClassOf(x) == (Class{Service: name, Version: v.ClassOf(x).Version}) {
 				into.Uncoloured = append(into.Uncoloured, sdk.Sighting{Service: name, Address: at})
 			}
 		}

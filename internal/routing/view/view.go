@@ -19,6 +19,7 @@ type Class struct {
 	Service string    // "" if unknown
 	Color   sdk.Color // Neutral if it has none
 	Lane    string    // "" if it is in none
+	Version string    // "" if unknown
 }
 
 // View is an immutable list of instances, sorted by service and colour. Its methods may be called
@@ -31,6 +32,8 @@ type View[T comparable] struct {
 	class    map[T]Class
 	services []service[T]
 	union    atomic.Pointer[union[T]] // of the last requested channel, if it contains several of the services
+	isMixed  bool                     // a colour of a service has several versions
+	expected atomic.Pointer[expected[T]]
 	answers  [3]atomic.Pointer[answer[T]]
 }
 
@@ -56,6 +59,7 @@ func New[T comparable](instances []T, classify func(T) Class) *View[T] {
 		v.class[x] = classify(x)
 	}
 	v.takeLanes()
+	v.isMixed = hasMixedVersions(v.class)
 	index := map[string]int{}
 	for _, x := range v.base {
 		c := v.class[x]
@@ -175,6 +179,9 @@ func (v *View[T]) pick(rules *sdk.Rules, caller sdk.Caller, req sdk.Request, kee
 		d = keep
 	}
 	p := Picked[T]{Instances: s.take(d, v.base), Decision: d, Service: s.label}
+	if ch := rules.ActiveChannel(s.name); v.isMixed && ch != nil && !d.Refused && len(s.colors[d.Color]) > 0 {
+		p.Instances = v.withExpectedVersion(ch, s, d.Color)
+	}
 	if keep.Color == sdk.Neutral && rules.ActiveChannel(s.name) != nil {
 		v.remember(rules, caller, req.Carried, p)
 	}

@@ -96,6 +96,11 @@ func (c *checker) picked(rq *request, p *process, service string, d sdk.Decision
 	if d.Refused {
 		c.violate("I6", "%s refuses a call to %s", p.id.Boot, service)
 	}
+	for _, i := range to {
+		if i.p.id.Version == wrongVersion {
+			c.violate("I2", "request %d (%s): %s may call %s, which has the wrong version", rq.id, rq.kind, p.id.Boot, i.p.id.Boot)
+		}
+	}
 	if d.Reason == sdk.Corrected || d.Reason == sdk.Empty {
 		rq.mu.Lock()
 		rq.empty = true

@@ -2,8 +2,10 @@ package sim
 
 import (
 	"context"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // inventory answers as an orchestrator does: it knows every process that runs, also one that is cut off.
@@ -22,8 +24,25 @@ func (w *simulation) closeLateCutOff() {
 	w.activate()
 	gateway := w.start(spec{service: "gateway", n: 3})
 	w.wait(200)
-	w.must(w.store.TrackProcesses(w.ctx, channelName))
+	_, err := w.store.TrackProcesses(w.ctx, channelName)
+	w.must(err)
 	gateway.cutOff()
 	w.wait(40)
 	w.closeHeld(gateway)
+}
+
+// wrongVersion is a version that no colour may have. Callers with the SDK must not call it.
+const wrongVersion = "v0"
+
+// abortWithWrongVersion starts a green process with the wrong version during a release. It must
+// block the next step, but not an abort.
+func (w *simulation) abortWithWrongVersion() {
+	w.activate()
+	w.start(spec{service: "B", color: sdk.Green, n: 3, version: wrongVersion})
+	w.wait(300)
+	_, err := w.store.With(store.WithTimeout(100*tick)).Close(w.ctx, channelName, sdk.Blue)
+	if err == nil || !strings.Contains(err.Error(), "outdated") {
+		w.check.violate("model", "the close ends with %v, want the process as its blocker", err)
+	}
+	w.abort(false)
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"hash/fnv"
@@ -53,6 +54,7 @@ type spec struct {
 	color    sdk.Color
 	n        int // number of the process within its service and colour
 	plain    bool
+	version  string // "": v1
 	lastGood string // path of a last-good file
 }
 
@@ -71,7 +73,7 @@ func (w *simulation) start(s spec) *process {
 		w: w, plain: s.plain, joined: s.lastGood != "", subs: map[string]*subscription{}, down: map[*process]time.Time{}, stopStarter: make(chan struct{}),
 		streams: map[string]*rand.Rand{},
 		id: sdk.Identity{
-			Service: s.service, Color: s.color, Version: "v1", Host: "h-" + s.name(), PID: w.boots,
+			Service: s.service, Color: s.color, Version: cmp.Or(s.version, "v1"), Host: "h-" + s.name(), PID: w.boots,
 			Boot: fmt.Sprintf("%s.%d", s.name(), w.boots), Start: time.Now(),
 		},
 	}

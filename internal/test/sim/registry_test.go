@@ -41,7 +41,9 @@ type instance struct {
 	color   sdk.Color
 }
 
-func classify(i instance) view.Class { return view.Class{Service: i.service, Color: i.color} }
+func classify(i instance) view.Class {
+	return view.Class{Service: i.service, Color: i.color, Version: i.p.id.Version}
+}
 
 // subscription is the list of one service in one caller.
 type subscription struct {

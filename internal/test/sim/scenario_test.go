@@ -36,6 +36,7 @@ var scenarios = []scenario{
 	{"close, a drained process restarts", func(seed uint64) config { return closing(seed, (*simulation).closeAndRestart) }},
 	{"close, a gateway is cut off", func(seed uint64) config { return closing(seed, (*simulation).closeCutOff) }},
 	{"release, a late gateway is cut off", reporting((*simulation).closeLateCutOff)},
+	{"release, a process has the wrong version", reporting((*simulation).abortWithWrongVersion)},
 	{"abort", func(seed uint64) config { return gray(seed, func(w *simulation) { w.abort(false) }) }},
 	{"abort, hard", func(seed uint64) config { return gray(seed, func(w *simulation) { w.abort(true) }) }},
 	{"ramp, all of a colour killed", func(seed uint64) config { return gray(seed, (*simulation).rampAndKill) }},

@@ -1,0 +1,64 @@
+package fleet
+
+import (
+	"fmt"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Versions returns the version of each service that has a process of the colour. The version is ""
+// if its processes differ, report none, or represent only external instances.
+func (r *Roster) Versions(ch *sdk.Channel, color sdk.Color) map[string]string {
+	versions, isSet := map[string]string{}, map[string]bool{}
+	for _, id := range r.running(ch, color) {
+		switch {
+		case id.Version == sdk.Guarded:
+			if !isSet[id.Service] {
+				versions[id.Service] = ""
+			}
+		case !isSet[id.Service]:
+			versions[id.Service], isSet[id.Service] = id.Version, true
+		case versions[id.Service] != id.Version:
+			versions[id.Service] = ""
+		}
+	}
+	return versions
+}
+
+// WrongVersions returns the processes of a colour that is in whose version is not the one that the
+// channel names.
+func (r *Roster) WrongVersions(ch *sdk.Channel, color sdk.Color) (blockers []Blocker) {
+	if !Serves(ch, color) {
+		return nil
+	}
+	for _, id := range r.running(ch, color) {
+		if !ch.IsExpectedVersion(id.Service, color, id.Version) {
+			detail := fmt.Sprintf("has version %q, but %s must have %q in this release", id.Version, color, ch.Versions.Of(color)[id.Service])
+			blockers = append(blockers, Blocker{Outdated, id, detail})
+		}
+	}
+	return blockers
+}
+
+// HasExpectedVersion reports whether a process of the service and colour has the version that the
+// channel names.
+func (r *Roster) HasExpectedVersion(ch *sdk.Channel, service string, color sdk.Color) bool {
+	for _, id := range r.running(ch, color) {
+		if id.Service == service && ch.IsExpectedVersion(service, color, id.Version) {
+			return true
+		}
+	}
+	return false
+}
+
+// running returns the processes of a colour of the channel that report and are not shutting down.
+func (r *Roster) running(ch *sdk.Channel, color sdk.Color) (ids []sdk.Identity) {
+	present, _ := r.Present()
+	isOwn := OfColor(ch, color)
+	for _, m := range present {
+		if isOwn(m.Report.Identity) && !m.Report.Leaving {
+			ids = append(ids, m.Report.Identity)
+		}
+	}
+	return ids
+}
