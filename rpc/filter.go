@@ -38,8 +38,8 @@ func (f *clientFilter) Invoke(ctx context.Context, invoker base.Invoker, inv bas
 		dropStale(trail, inv)
 		return f.forward(ctx, invoker, inv)
 	}
-	write(f.tracer, trail, inv)
 	url := invoker.GetURL()
+	write(f.tracer, trail, url, inv)
 	if url != nil && strings.Contains(url.GetParam(constant.ReferenceFilterKey, ""), constant.OTELClientTraceKey) {
 		ctx = tracing.ContextWithBaggage(ctx, text)
 	}
@@ -54,10 +54,13 @@ func (f *clientFilter) Invoke(ctx context.Context, invoker base.Invoker, inv bas
 // write puts the decisions into the attachments unless they are already there. The router has
 // usually written them before. This matters for parallel attempts (forking): they share the
 // invocation, and dubbo-go reads its attachments without a lock.
-func write(tracer *tracing.Tracer, trail *tracing.Trail, inv base.Invocation) {
+func write(tracer *tracing.Tracer, trail *tracing.Trail, url *common.URL, inv base.Invocation) {
 	text := trail.Text()
 	if text == "" {
 		return
+	}
+	if to := peerOf(url).target(url); to != nil && inv.GetAttachmentInterface(tracing.TargetKey) != to {
+		inv.SetAttachment(tracing.TargetKey, to)
 	}
 	if is, plain := inv.GetAttachmentInterface(tracing.Key).(string); plain && is == text {
 		return
@@ -195,7 +198,12 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 	if !found && f.tracer.Client().Rules().Asks() { // the caller has no SDK: this process decides the request
 		ctx = tracing.ContextWithAttributes(ctx, attachments(inv))
 	}
-	ctx, trail := f.tracer.Receive(ctx, text, found)
+	var trail *tracing.Trail
+	if found && isTarget(invoker.GetURL(), inv) {
+		ctx, trail = f.tracer.ReceiveDirect(ctx, text)
+	} else {
+		ctx, trail = f.tracer.Receive(ctx, text, found)
+	}
 	if !trail.Open(f.tracer.Client().Activity()) {
 		return invoker.Invoke(ctx, inv)
 	}
@@ -210,6 +218,12 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 	res := invoker.Invoke(ctx, inv)
 	hasFailed = res != nil && res.Error() != nil
 	return res
+}
+
+// isTarget reports whether the caller has named the interface of the URL as its target.
+func isTarget(url *common.URL, inv base.Invocation) bool {
+	to, found := inv.GetAttachment(tracing.TargetKey)
+	return found && url != nil && to == url.Service()
 }
 
 // attachments returns the text attachments of a call as attributes. triple sends their names in

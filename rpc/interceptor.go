@@ -57,7 +57,7 @@ func (i *interceptor) begin(ctx context.Context, inv base.Invocation) (context.C
 		return ctx, trail
 	}
 	if text, ok := inv.GetAttachment(tracing.Key); ok {
-		return i.tracer.Receive(ctx, text, true)
+		return i.tracer.ReceiveDirect(ctx, text)
 	}
 	return i.tracer.Start(ctx, nil)
 }

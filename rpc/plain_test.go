@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 // A service of the channel calls a provider of another application, which does not have the SDK.
@@ -30,6 +31,39 @@ func TestPlainProviderBehindTheChannel(t *testing.T) {
 				if crossings := n.Counts().Crossings; len(crossings) > 0 {
 					t.Errorf("crossings at order %s: %+v", n.Cfg.Color, crossings)
 				}
+			}
+		})
+	}
+}
+
+// A provider tells a caller with the SDK from one that only passes the decisions on.
+func TestProviderDetectsCallersWithoutTheSDK(t *testing.T) {
+	t.Parallel()
+	for _, iface := range []string{"x.order", "d.order"} {
+		t.Run(iface, func(t *testing.T) {
+			t.Parallel()
+			w := newTestRegistry(t, active("checkout", 5, 1, 1, "order"))
+			var orders []*dubbotest.Node
+			for _, color := range []string{"blue", "green"} {
+				cfg := w.config("order", color)
+				cfg.Provide = []string{iface}
+				orders = append(orders, w.launch(cfg))
+			}
+			w.converged(5, orders...)
+			cfg := w.config("legacy", "", iface)
+			cfg.Plain = true
+			dubbotest.AwaitListed(t, w.launch(cfg))
+			gateway := w.gateway(5, iface, "x.legacy")
+			undecided := func() int64 {
+				return max(orders[0].State().Channels[0].Undecided, orders[1].State().Channels[0].Undecided)
+			}
+			wantSticky(t, gateway.Call(iface, "", 10, 1))
+			if got := undecided(); got != 1 {
+				t.Errorf("after direct calls: got revision %d, want 1 for none", got)
+			}
+			eventually.True(t, "a call passes legacy", func() bool { return len(gateway.Call("x.legacy", iface, 1, 1).Errors) == 0 })
+			if got := undecided(); got != 5 {
+				t.Errorf("after calls through a service without the SDK: got revision %d, want 5", got)
 			}
 		})
 	}

@@ -172,7 +172,7 @@ func (r *colorRouter) Route(invokers []base.Invoker, consumer *common.URL, inv b
 		r.owner.tracer.Counters().Crossing("", "direct")
 		return invokers
 	}
-	defer write(r.owner.tracer, c.Trail(), inv)
+	defer write(r.owner.tracer, c.Trail(), invokers[0].GetURL(), inv)
 	left := route.Pick(c, r.list.Among(invokers, r.classify)).Instances
 	if len(left) == 0 && r.fixed {
 		// The router above saw more instances in this group a moment ago. dubbo-go panics when it

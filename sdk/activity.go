@@ -15,7 +15,9 @@ type Activity struct {
 	mu       sync.Mutex // guards the replacement of counters
 	counters atomic.Pointer[map[string]*Counter]
 	onEdge   func(channel string, color Color) // inFlight changed 0→1 or 1→0
-	tasks    [taskShards]taskShard
+	// isDraining is true while the rules give the colour of this process no new work.
+	isDraining atomic.Bool
+	tasks      [taskShards]taskShard
 }
 
 // maxCounted limits the number of channels with a counter of their own. The names of channels
@@ -27,13 +29,16 @@ type Counter struct {
 	channel string
 	edge    func(channel string, color Color)
 	colors  [3]struct{ inFlight, starts, drawn, errors, warnings, failed atomic.Int64 }
-	took    latencies
+	// strays counts stray requests; colors does not. since is the revision from which a decision for
+	// the colour is stray, or 0.
+	strays [3]struct{ inFlight, starts, since atomic.Int64 }
+	took   latencies
 	// undecided is the revision of the rules when a request without decisions last arrived.
 	undecided atomic.Int64
 }
 
-// Undecided records that another process sent a request without decisions while this process had
-// the rules at the revision. The caller has no SDK, or does not know the release yet.
+// Undecided records that a request arrived from a caller that may not report, while this process
+// had the rules at the revision. The caller has no SDK, or does not know the release yet.
 func (c *Counter) Undecided(revision int64) {
 	if c.undecided.Load() != revision { // spares most requests a write to shared memory
 		c.undecided.Store(revision)
@@ -59,14 +64,53 @@ func (c *Counter) End(color Color) {
 	}
 }
 
+// BeginDecision works like Begin, and reports whether the request is stray: it got its colour when
+// the rules no longer gave that colour any work. A caller without the SDK causes such requests
+// until the colour is disabled, so a drain must not wait for their end before that. End a stray
+// request with EndStray, and any other with End.
+func (c *Counter) BeginDecision(d Decision) (isStray bool) {
+	s := &c.strays[d.Color]
+	if since := s.since.Load(); since == 0 || d.Revision < since {
+		c.Begin(d.Color)
+		return false
+	}
+	first := s.inFlight.Add(1) == 1
+	s.starts.Add(1)
+	if first && c.edge != nil {
+		c.edge(c.channel, d.Color)
+	}
+	return true
+}
+
+// EndStray removes a stray request of the colour from the in-flight requests.
+func (c *Counter) EndStray(color Color) {
+	if c.strays[color].inFlight.Add(-1) == 0 && c.edge != nil {
+		c.edge(c.channel, color)
+	}
+}
+
 // InFlight returns the number of in-flight requests.
-func (c *Counter) InFlight(color Color) int64 { return c.colors[color].inFlight.Load() }
+func (c *Counter) InFlight(color Color) int64 {
+	return c.colors[color].inFlight.Load() + c.strays[color].inFlight.Load()
+}
+
+// addTo sets the counters of a report. It reads the starts first, see Begin.
+func (c *Counter) addTo(p *ChannelReport) {
+	for _, color := range Colors {
+		starts, strayStarts := c.colors[color].starts.Load(), c.strays[color].starts.Load()
+		inFlight, strayInFlight := c.colors[color].inFlight.Load(), c.strays[color].inFlight.Load()
+		p.Starts, p.StrayStarts = p.Starts.With(color, starts+strayStarts), p.StrayStarts.With(color, strayStarts)
+		p.InFlight, p.StrayInFlight = p.InFlight.With(color, inFlight+strayInFlight), p.StrayInFlight.With(color, strayInFlight)
+	}
+}
 
 // Drew counts a request whose colour this process chose by the share alone.
 func (c *Counter) Drew(color Color) { c.colors[color].drawn.Add(1) }
 
 // Starts returns the number of requests started in the life of this process.
-func (c *Counter) Starts(color Color) int64 { return c.colors[color].starts.Load() }
+func (c *Counter) Starts(color Color) int64 {
+	return c.colors[color].starts.Load() + c.strays[color].starts.Load()
+}
 
 // LoggedError counts an error that was logged for a request of the colour.
 func (c *Counter) LoggedError(color Color) { c.colors[color].errors.Add(1) }

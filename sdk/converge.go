@@ -156,10 +156,7 @@ func (c *Client) buildReport() (Report, []string) {
 		p.Work, p.Outcomes = works[ch.Name], outcomes[ch.Name]
 		p.Channel = ch.Name // the revision and hash are those that the parts were asked about
 		count := c.activity.Counter(ch.Name)
-		for _, color := range Colors {
-			p.Starts = p.Starts.With(color, count.Starts(color))
-			p.InFlight = p.InFlight.With(color, count.InFlight(color))
-		}
+		count.addTo(&p)
 		if c.id.Color != Neutral && rules.ActiveChannel(c.id.Service) == ch {
 			c.addTasks(&p, ch)
 		}
@@ -318,7 +315,8 @@ func activityChanged(ch *Channel, was, is ChannelReport) bool {
 			continue
 		}
 		silent := was.InFlight.Of(color) == 0
-		if silent && was.Starts.Of(color) != is.Starts.Of(color) || !silent && is.InFlight.Of(color) == 0 {
+		onlyStraysLeft := was.InFlight.Of(color) > was.StrayInFlight.Of(color) && is.InFlight.Of(color) == is.StrayInFlight.Of(color)
+		if silent && was.Starts.Of(color) != is.Starts.Of(color) || !silent && is.InFlight.Of(color) == 0 || onlyStraysLeft {
 			return true
 		}
 	}

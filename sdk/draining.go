@@ -24,6 +24,7 @@ func (c *Client) Draining() <-chan struct{} {
 func (c *Client) updateDraining(r *Rules) {
 	ch := r.ActiveChannel(c.id.Service)
 	isDraining := ch != nil && c.id.Color != Neutral && ch.isWithdrawn(c.id.Color)
+	c.activity.isDraining.Store(isDraining)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	select {
@@ -34,6 +35,26 @@ func (c *Client) updateDraining(r *Rules) {
 	default:
 		if isDraining {
 			close(c.draining)
+		}
+	}
+}
+
+// updateStrays sets the revisions from which decisions are stray. If the process has missed a
+// revision, the colour may have had work in it, so only later decisions count as stray.
+func (a *Activity) updateStrays(before, now *Rules) {
+	for _, ch := range now.Channels() {
+		was := before.Channel(ch.Name)
+		if !ch.IsActive() && (was == nil || !was.IsActive()) {
+			continue
+		}
+		isNext := was != nil && (ch.Revision == was.Revision || ch.Revision == was.Revision+1)
+		for _, color := range Colors {
+			switch since := &a.Counter(ch.Name).strays[color].since; {
+			case !ch.isWithdrawn(color):
+				since.Store(0)
+			case !isNext || since.Load() == 0:
+				since.Store(ch.Revision)
+			}
 		}
 	}
 }

@@ -171,7 +171,8 @@ func (c *Client) install(r *Rules) {
 		return
 	}
 	c.stats.applied.Add(1) // before the snapshot becomes visible
-	c.updateDraining(r)    // first, so that the first requests of a colour that returns do not end at once
+	c.activity.updateStrays(before, r)
+	c.updateDraining(r) // first, so that the first requests of a colour that returns do not end at once
 	c.rules.Store(r)
 	next := make(chan struct{})
 	close(*c.changed.Swap(&next))

@@ -52,8 +52,8 @@ type ChannelReport struct {
 	Blind     []string
 	InFlight  PerColor[int64]
 	Starts    PerColor[int64] // since the process started
-	// Undecided is the revision at which the process last received a request without decisions
-	// from another process. It is 1 if there was no such request, and 0 if the process does not
+	// Undecided is the revision at which the process last received a request from a caller that
+	// may not report. It is 1 if there was no such request, and 0 if the process does not
 	// report this.
 	Undecided int64
 	Work      []Work // of this process, if the channel is active and contains its service
@@ -65,6 +65,9 @@ type ChannelReport struct {
 	// Tasks names some of the running work while the colour of the process has no share. See
 	// [Activity.Track].
 	Tasks []string `json:",omitempty" yaml:",omitempty"`
+	// StrayInFlight and StrayStarts are the parts of InFlight and Starts that are stray requests. See
+	// [Counter.BeginDecision].
+	StrayInFlight, StrayStarts PerColor[int64] `json:",omitzero" yaml:",omitempty"`
 }
 
 // Load is the load of a process from one active channel. It is zero before the first measurement.

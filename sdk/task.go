@@ -26,6 +26,7 @@ type taskShard struct {
 type taskSlot struct {
 	kind, name string
 	isRunning  bool
+	mayStray   bool   // a request that began while the colour got no new work; its trail tells whether it is stray
 	onEnd      func() // set when a report has counted the task as a blocker
 }
 
@@ -48,7 +49,7 @@ func (a *Activity) Track(kind, name string) Task {
 		s.slots = append(s.slots, taskSlot{})
 		s.free = slices.Grow(s.free, len(s.slots))
 	}
-	s.slots[at] = taskSlot{kind: kind, name: name, isRunning: true}
+	s.slots[at] = taskSlot{kind: kind, name: name, isRunning: true, mayStray: kind == "" && a.isDraining.Load()}
 	return Task{s, at}
 }
 
@@ -67,8 +68,9 @@ func (t Task) End() {
 
 // runningTasks is a summary of the running tasks.
 type runningTasks struct {
-	count int64
-	names map[string]bool
+	count    int64
+	notStray int64
+	names    map[string]bool
 }
 
 // maxTaskNames is the number of names of running tasks in a report.
@@ -86,7 +88,9 @@ func (a *Activity) running(onEnd func()) runningTasks {
 			if !slot.isRunning {
 				continue
 			}
-			r.count++
+			if r.count++; !slot.mayStray {
+				r.notStray++
+			}
 			if onEnd != nil && len(r.names) < maxTaskNames {
 				r.names[strings.TrimSpace(slot.kind+" "+slot.name)] = true
 			}
@@ -109,6 +113,8 @@ func (c *Client) addTasks(p *ChannelReport, ch *Channel) {
 		onEnd = func() { poke(c.report) }
 	}
 	tasks := c.activity.running(onEnd)
-	p.InFlight = p.InFlight.With(own, max(p.InFlight.Of(own), tasks.count))
+	notStray := max(p.InFlight.Of(own)-p.StrayInFlight.Of(own), tasks.notStray)
+	all := max(p.InFlight.Of(own), tasks.count)
+	p.InFlight, p.StrayInFlight = p.InFlight.With(own, all), p.StrayInFlight.With(own, all-notStray)
 	p.Tasks = slices.Sorted(maps.Keys(tasks.names))
 }

@@ -122,7 +122,8 @@ func (h *handler) begin(r *http.Request) (*http.Request, *Trail) {
 		attributes = h.attributes(r)
 	}
 	ctx, trail := h.tracer.Start(r.Context(), attributes)
-	if ctx != r.Context() {
+	if ctx != r.Context() { // the trail is new
+		trail.isUnrouted = true
 		r = r.WithContext(ctx)
 	}
 	return r, trail
@@ -158,6 +159,9 @@ func withHeader(r *http.Request, header string, others sdk.Attributes) sdk.Attri
 func (h *handler) accept(r *http.Request) (context.Context, *Trail) {
 	ctx := r.Context()
 	c := carried{carrier: carrierOwn, member: FromBaggage(ctx)}
+	if to := r.Header[targetHeaderKey]; len(to) == 1 {
+		c.isDirect = to[0] == r.Host
+	}
 	if c.member == "" {
 		c.member = findMember(r.Header[baggageHeaderKey])
 	}
@@ -186,6 +190,7 @@ func (h *handler) single(ctx context.Context, carrier string, values []string) s
 // Keys of the headers in an [http.Header].
 var (
 	headerKey        = http.CanonicalHeaderKey(Key)
+	targetHeaderKey  = http.CanonicalHeaderKey(TargetKey)
 	baggageHeaderKey = http.CanonicalHeaderKey(baggageHeader)
 )
 
@@ -216,6 +221,7 @@ func carriesText(header http.Header) bool {
 func stripped(header http.Header) http.Header {
 	header = maps.Clone(header) // the code below replaces slices and never modifies them
 	delete(header, headerKey)
+	delete(header, targetHeaderKey)
 	if kept := dropMember(header[baggageHeaderKey]); len(kept) > 0 {
 		header[baggageHeaderKey] = kept
 	} else {

@@ -129,14 +129,27 @@ func (t *Tracer) enter(rules *sdk.Rules, request sdk.Request) string {
 // trail. Otherwise, if no channel is active, it returns ctx and a nil trail, and does not
 // allocate.
 //
+// The sender may be a process without the SDK that has only passed the text on. So a drain of this
+// service waits for the quiet time; [Tracer.ReceiveDirect] avoids that.
+//
 // The caller must open the trail. If its call of [Trail.Open] returns true, the caller must also
 // close the trail.
 func (t *Tracer) Receive(ctx context.Context, text string, found bool) (context.Context, *Trail) {
-	t.counters.outcomes.Received.Add(1)
 	if !found {
 		text = ""
 	}
-	if accepted, trail := t.accept(ctx, carried{text: text, carrier: carrierOwn, member: FromBaggage(ctx)}); trail != nil {
+	return t.receive(ctx, text, false)
+}
+
+// ReceiveDirect works like [Tracer.Receive] for a request that no caller without the SDK has routed
+// to this process: a call whose [TargetKey] names what it has reached, or a message.
+func (t *Tracer) ReceiveDirect(ctx context.Context, text string) (context.Context, *Trail) {
+	return t.receive(ctx, text, true)
+}
+
+func (t *Tracer) receive(ctx context.Context, text string, isDirect bool) (context.Context, *Trail) {
+	t.counters.outcomes.Received.Add(1)
+	if accepted, trail := t.accept(ctx, carried{text: text, carrier: carrierOwn, member: FromBaggage(ctx), isDirect: isDirect}); trail != nil {
 		return accepted, trail
 	}
 	if trail := FromContext(ctx); trail != nil && !trail.Ended() {
@@ -153,10 +166,12 @@ func (t *Tracer) Receive(ctx context.Context, text string, found bool) (context.
 	}
 	request.Seed = seedFrom(ctx)
 	t.recordUndecided(rules)
-	return t.begin(ctx, t.arrive(rules, "", lane, request))
+	n := t.arrive(rules, "", lane, request)
+	n.trail.isUnrouted = !isDirect
+	return t.begin(ctx, n)
 }
 
-// recordUndecided records that a request arrived without decisions. If callers without the SDK may
+// recordUndecided records that a request arrived from a caller that may not report. If such callers may
 // call a colour, control waits longer before it certifies that colour.
 func (t *Tracer) recordUndecided(rules *sdk.Rules) {
 	if ch := rules.ActiveChannel(t.client.Identity().Service); ch != nil {
@@ -173,9 +188,10 @@ const (
 
 // carried contains the texts that a request carries.
 type carried struct {
-	text    string // under the own key or a legacy one
-	carrier string // name of the carrier of text
-	member  string // text in the baggage
+	text     string // under the own key or a legacy one
+	carrier  string // name of the carrier of text
+	member   string // text in the baggage
+	isDirect bool   // see ReceiveDirect
 }
 
 // accept begins a request with the texts that it carries. The trail is nil if there are none or
@@ -200,7 +216,12 @@ func (t *Tracer) accept(ctx context.Context, c carried) (context.Context, *Trail
 	if !hasSeed {
 		request.Seed = seedFrom(ctx)
 	}
-	return t.begin(ctx, t.arrive(t.client.Rules(), text, LaneOf(text), request))
+	rules := t.client.Rules()
+	n := t.arrive(rules, text, LaneOf(text), request)
+	if n.trail.isUnrouted = !c.isDirect; !c.isDirect {
+		t.recordUndecided(rules)
+	}
+	return t.begin(ctx, n)
 }
 
 // read parses a text; ok is false if the text is empty or invalid.

@@ -18,11 +18,12 @@ import (
 // concurrently. They may also be called on a nil Trail, which has no decisions and counts
 // nothing.
 type Trail struct {
-	seed     sdk.Seed
-	lane     string
-	counters *Counters
-	root     bool
-	isProbe  bool // a health check or a scrape
+	seed       sdk.Seed
+	lane       string
+	counters   *Counters
+	root       bool
+	isProbe    bool // a health check or a scrape
+	isUnrouted bool // the sender may have chosen this process without the SDK
 
 	answered bool                // the writer has sent a status
 	writer   http.ResponseWriter // of the HTTP request, see response
@@ -37,6 +38,7 @@ type Trail struct {
 	holds     int32
 	operation string
 	activity  *sdk.Activity // counters of the open trail; nil: the trail is not open
+	strays    []string      // channels in which the request counts as stray
 	began     time.Time     // zero: the request is not timed
 
 	first  state // the first state and space for its decisions, to avoid allocations
@@ -190,7 +192,11 @@ func (t *Trail) Open(a *sdk.Activity) bool {
 	}
 	for _, d := range t.state.Load().decisions {
 		c := a.Counter(d.Channel)
-		c.Begin(d.Color)
+		if d.Reason != sdk.Carried && !t.isUnrouted { // the SDK has put the request on this colour
+			c.Begin(d.Color)
+		} else if c.BeginDecision(d) {
+			t.strays = append(t.strays, d.Channel)
+		}
 		if d.Reason == sdk.ByShare {
 			c.Drew(d.Color)
 		}
@@ -251,7 +257,11 @@ func (t *Trail) finishIfIdle() {
 		return
 	}
 	for _, d := range t.state.Load().decisions {
-		t.activity.Counter(d.Channel).End(d.Color)
+		if c := t.activity.Counter(d.Channel); slices.Contains(t.strays, d.Channel) {
+			c.EndStray(d.Color)
+		} else {
+			c.End(d.Color)
+		}
 	}
 	if t.lane != "" {
 		t.activity.Lane(t.lane).End(sdk.Neutral)

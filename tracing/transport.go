@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 )
@@ -30,7 +31,7 @@ func WithoutMesh() TransportOption {
 }
 
 // Transport returns a transport that sends the trail in the context of each request. It sets the
-// header [Key] and a member of the baggage header; other baggage members stay. For a request in a
+// headers [Key] and [TargetKey] and a member of the baggage header; other members stay. In a
 // lane, it also sets the header that the rules define for lanes ([sdk.Rules.LaneHeader]), for
 // proxies that route by it. Requests to hosts outside of the mesh get none of these. A nil base
 // is [http.DefaultTransport].
@@ -60,9 +61,10 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	text := trail.Text()
 	switch {
 	case text != "":
-		header := make(http.Header, len(r.Header)+3)
+		header := make(http.Header, len(r.Header)+4)
 		maps.Copy(header, r.Header)
-		header[headerKey] = []string{text}
+		own := []string{text, cmp.Or(r.Host, r.URL.Host)}
+		header[headerKey], header[targetHeaderKey] = own[:1:1], own[1:]
 		header[baggageHeaderKey] = []string{mergeMember(header[baggageHeaderKey], text)}
 		if lane := t.laneHeader(); lane != "" && trail.Lane() != "" {
 			header[lane] = []string{trail.Lane()}

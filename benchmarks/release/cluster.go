@@ -217,7 +217,7 @@ func (p *process) call(ctx context.Context, seen *[]sdk.Color) error {
 	}
 	text := tracing.FromContext(ctx).Text()
 	*seen = append(*seen, to.id.Color)
-	ctx, trail := to.tracer.Receive(context.Background(), text, text != "")
+	ctx, trail := to.tracer.ReceiveDirect(context.Background(), text)
 	if trail.Open(to.client.Activity()) {
 		defer trail.Close()
 	}

@@ -115,7 +115,7 @@ func (r *operation) quietSinceZero(ctx context.Context, color sdk.Color, out int
 
 // callersReport reports whether all callers of the channel's services seem to send reports. It
 // returns false if a process is missing or was declared dead, or if a service has got requests
-// without decisions since all processes knew the release.
+// from callers that may not report since all processes knew the release.
 func (r *operation) callersReport() (all bool) {
 	r.roster.With(func(ro *roster.Roster) {
 		present, missing := ro.Present()

@@ -26,9 +26,9 @@ func (r *operation) recordZeroRound(color sdk.Color) {
 	r.roster.With(func(ro *roster.Roster) {
 		first, name := r.firstRound, r.doc.Name
 		switch {
-		case len(ro.InFlight(name, color))+len(r.forcedWaits) > 0:
+		case len(ro.RoutedInFlight(name, color))+len(r.forcedWaits) > 0:
 			r.firstRound = nil
-		case first == nil || len(certificate.StartedSince(ro.Roster, name, color, first.counts, anyProcess)) > 0:
+		case first == nil || len(certificate.RoutedSince(ro.Roster, name, color, first.counts)) > 0:
 			r.firstRound = &zeroRound{time.Now(), certificate.Count(ro.Roster, name, color, anyProcess)}
 		}
 	})
@@ -44,6 +44,9 @@ func (r *operation) untilSecondRound() time.Duration {
 
 // zeroRounds waits until two rounds of new reports show no work of the colour in flight, and no
 // work has started between them. The time of [WithSettle] passes between the rounds.
+//
+// Stray requests do not count: callers without the SDK send them until the colour is out. The
+// certificate waits for them after that.
 func (r *operation) zeroRounds(ctx context.Context, color sdk.Color, limit time.Duration) error {
 	elapsed := r.documents().Stopwatch()
 	name := r.doc.Name
@@ -62,7 +65,7 @@ func (r *operation) zeroRounds(ctx context.Context, color sdk.Color, limit time.
 		}
 		var moved []Hold
 		r.roster.With(func(ro *roster.Roster) {
-			moved = append(publicBlockers(ro.InFlight(name, color)), publicBlockers(certificate.StartedSince(ro.Roster, name, color, before, anyProcess))...)
+			moved = append(publicBlockers(ro.RoutedInFlight(name, color)), publicBlockers(certificate.RoutedSince(ro.Roster, name, color, before))...)
 		})
 		if len(moved) == 0 {
 			r.zeroAt, r.countsAtZero = time.Now(), before
@@ -109,7 +112,7 @@ func (r *operation) awaitNoneInFlight(ctx context.Context, color sdk.Color, limi
 			sub.Store = &cfg
 		}
 		err := sub.await(ctx, color.String()+" silent", slice, func(ro *roster.Roster) []Hold {
-			return append(publicBlockers(ro.Unconverged(r.doc.followed(), r.need)), publicBlockers(ro.InFlight(r.doc.Name, color))...)
+			return append(publicBlockers(ro.Unconverged(r.doc.followed(), r.need)), publicBlockers(ro.RoutedInFlight(r.doc.Name, color))...)
 		})
 		r.forcedWaits = sub.forcedWaits
 		w, isWait := errors.AsType[*WaitError](err)

@@ -7,6 +7,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -28,11 +29,7 @@ func Receive(tracer *tracing.Tracer) grpc.ServerOption {
 	return grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 		tracer.Wait(ctx)
 		defer tracer.Client().Activity().Track("", info.FullMethod).End()
-		text, found := "", false
-		if values := metadata.ValueFromIncomingContext(ctx, tracing.Key); len(values) > 0 {
-			text, found = values[0], true
-		}
-		ctx, trail := tracer.Receive(ctx, text, found)
+		ctx, trail := begin(ctx, tracer, info.FullMethod)
 		if trail.Open(tracer.Client().Activity()) {
 			defer trail.Close()
 		}
@@ -43,6 +40,18 @@ func Receive(tracer *tracing.Tracer) grpc.ServerOption {
 		}
 		return reply, err
 	})
+}
+
+// begin reads the decisions of a call. A caller with the SDK also names the method that it calls.
+func begin(ctx context.Context, tracer *tracing.Tracer, method string) (context.Context, *tracing.Trail) {
+	texts := metadata.ValueFromIncomingContext(ctx, tracing.Key)
+	switch {
+	case len(texts) == 0:
+		return tracer.Receive(ctx, "", false)
+	case slices.Contains(metadata.ValueFromIncomingContext(ctx, tracing.TargetKey), method):
+		return tracer.ReceiveDirect(ctx, texts[0])
+	}
+	return tracer.Receive(ctx, texts[0], true)
 }
 
 // Serve registers the listener's address, which callers must be able to reach, and serves until
@@ -95,7 +104,7 @@ func (c *Conn) Invoke(ctx context.Context, method string, args, reply any, opts 
 	if err != nil {
 		return err
 	}
-	err = conn.Invoke(send(ctx), method, args, reply, opts...)
+	err = conn.Invoke(send(ctx, method), method, args, reply, opts...)
 	call.Attempted(err != nil)
 	return err
 }
@@ -108,7 +117,7 @@ func (c *Conn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method stri
 		call.End()
 		return nil, err
 	}
-	stream, err := conn.NewStream(send(ctx), desc, method, append(opts, grpc.OnFinish(func(error) { call.End() }))...)
+	stream, err := conn.NewStream(send(ctx, method), desc, method, append(opts, grpc.OnFinish(func(error) { call.End() }))...)
 	if err != nil {
 		call.End()
 	}
@@ -138,9 +147,9 @@ func (c *Conn) pick(call *pick.Call) (*grpc.ClientConn, error) {
 }
 
 // send adds the decisions to the outgoing metadata. They are complete only after Pick.
-func send(ctx context.Context) context.Context {
+func send(ctx context.Context, method string) context.Context {
 	if text := tracing.FromContext(ctx).Text(); text != "" {
-		return metadata.AppendToOutgoingContext(ctx, tracing.Key, text)
+		return metadata.AppendToOutgoingContext(ctx, tracing.Key, text, tracing.TargetKey, method)
 	}
 	return ctx
 }

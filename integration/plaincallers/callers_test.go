@@ -16,11 +16,12 @@ import (
 const settle = 4 * time.Second
 
 // TestWhatCallersFollow is a single test, because each start of a Java process takes seconds. The
-// providers adopt the SDK, and then follow the rules.
+// providers adopt the SDK, follow the rules, and are drained.
 func TestWhatCallersFollow(t *testing.T) {
 	f := newFleet(t, dubbotest.All, 2)
 	f.adopt(t, sample)
 	f.followRules(t)
+	f.closeUnderLoad(t)
 }
 
 // TestWhichFieldsCallersFollow measures how callers react to each field of a record.

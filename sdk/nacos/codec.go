@@ -106,6 +106,9 @@ type wireChannel struct {
 
 	Outcomes string   `json:"o,omitempty"`
 	Tasks    []string `json:"t,omitempty"`
+
+	StrayInFlight pair `json:"si,omitzero"`
+	StrayStarts   pair `json:"ss,omitzero"`
 }
 
 // wireLoad contains rates with one decimal.
@@ -164,7 +167,7 @@ func marshal(r *sdk.Report) (string, error) {
 		w.Channels = append(w.Channels, wireChannel{
 			Name: c.Channel, Revision: c.Revision, Hash: short(c.Hash), Converged: c.Converged, Blind: shortList(c.Blind),
 			InFlight: pairOf(c.InFlight), Starts: pairOf(c.Starts), Work: worksOf(c.Work), Load: loadOf(c.Load), Undecided: c.Undecided,
-			Outcomes: c.Outcomes, Tasks: shortList(c.Tasks),
+			Outcomes: c.Outcomes, Tasks: shortList(c.Tasks), StrayInFlight: pairOf(c.StrayInFlight), StrayStarts: pairOf(c.StrayStarts),
 		})
 	}
 	for _, x := range r.Uncoloured[:min(len(r.Uncoloured), maxSightings)] {
@@ -208,7 +211,7 @@ func unmarshal(text string) (sdk.Report, error) {
 		r.Channels = append(r.Channels, sdk.ChannelReport{
 			Channel: c.Name, Revision: c.Revision, Hash: c.Hash, Converged: c.Converged, Blind: c.Blind,
 			InFlight: c.InFlight.perColor(), Starts: c.Starts.perColor(), Work: works(c.Work), Load: c.Load.load(), Undecided: c.Undecided,
-			Outcomes: c.Outcomes, Tasks: c.Tasks,
+			Outcomes: c.Outcomes, Tasks: c.Tasks, StrayInFlight: c.StrayInFlight.perColor(), StrayStarts: c.StrayStarts.perColor(),
 		})
 	}
 	for _, x := range w.Uncoloured {

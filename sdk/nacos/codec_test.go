@@ -68,6 +68,7 @@ func drawReport(t *rapid.T) sdk.Report {
 			Converged: rapid.Int64().Draw(t, "converged"), Blind: drawList(t, "blind"),
 			InFlight: drawCounts(t, "in flight"), Starts: drawCounts(t, "starts"), Load: drawLoad(t),
 			Outcomes: rapid.StringMatching(`[A-Za-z0-9+/]{0,60}`).Draw(t, "outcomes"), Tasks: drawList(t, "tasks"),
+			StrayInFlight: drawCounts(t, "stray in flight"), StrayStarts: drawCounts(t, "stray starts"),
 		})
 	}
 	for range rapid.IntRange(0, 4).Draw(t, "sightings") {

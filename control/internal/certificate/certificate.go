@@ -90,12 +90,13 @@ func unfinished(w sdk.Work, out int64) string {
 // Counts has the amount of work that a process has started since its own start.
 type Counts struct {
 	Requests int64
+	Strays   int64            // the part of Requests that was stray
 	Work     map[string]int64 // messages and job shards, by kind
 }
 
 func countsOf(rep *sdk.Report, channel string, color sdk.Color) Counts {
 	ch, _ := rep.Of(channel)
-	c := Counts{Requests: ch.Starts.Of(color), Work: map[string]int64{}}
+	c := Counts{Requests: ch.Starts.Of(color), Strays: ch.StrayStarts.Of(color), Work: map[string]int64{}}
 	if rep.Identity.Color == color {
 		for _, w := range ch.Work {
 			c.Work[w.Kind] += w.Starts
@@ -163,6 +164,19 @@ func StartedSince(r *fleet.Roster, channel string, color sdk.Color, before map[s
 		}
 	}
 	return blockers
+}
+
+// RoutedSince works like StartedSince for all processes, but ignores stray requests.
+func RoutedSince(r *fleet.Roster, channel string, color sdk.Color, before map[string]Counts) []fleet.Blocker {
+	all := func(sdk.Identity) bool { return true }
+	withStrays := map[string]Counts{}
+	for boot, now := range Count(r, channel, color, all) {
+		if was, known := before[boot]; known {
+			was.Requests += max(0, now.Strays-was.Strays)
+			withStrays[boot] = was
+		}
+	}
+	return StartedSince(r, channel, color, withStrays, all)
 }
 
 // Recheck returns the reasons to revoke a certificate: processes of the colour that have started

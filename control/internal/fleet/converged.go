@@ -66,11 +66,20 @@ func problems(rep *sdk.Report) string {
 }
 
 // InFlight returns the processes that have requests of the colour in flight.
-func (r *Roster) InFlight(channel string, color sdk.Color) (blockers []Blocker) {
+func (r *Roster) InFlight(channel string, color sdk.Color) []Blocker {
+	return r.busy(channel, color, func(c *sdk.ChannelReport) int64 { return c.InFlight.Of(color) })
+}
+
+// RoutedInFlight works like InFlight, but ignores stray requests.
+func (r *Roster) RoutedInFlight(channel string, color sdk.Color) []Blocker {
+	return r.busy(channel, color, func(c *sdk.ChannelReport) int64 { return c.InFlight.Of(color) - c.StrayInFlight.Of(color) })
+}
+
+func (r *Roster) busy(channel string, color sdk.Color, count func(*sdk.ChannelReport) int64) (blockers []Blocker) {
 	present, _ := r.Present()
 	for _, m := range present {
 		c, _ := m.Report.Of(channel)
-		if n := c.InFlight.Of(color); n != 0 {
+		if n := count(&c); n != 0 {
 			blockers = append(blockers, Blocker{Busy, m.Report.Identity, describeInFlight(&m.Report, channel, color, n)})
 		}
 	}

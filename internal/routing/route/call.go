@@ -61,8 +61,8 @@ type Call struct {
 	trail    *tracing.Trail
 	rules    *sdk.Rules // one snapshot for all attempts
 	outcomes *outcome.Recorder
-	opened   bool // the call has opened the trail: it is itself a request
-	late     []sdk.Decision
+	opened   bool   // the call has opened the trail: it is itself a request
+	endLate  func() // ends the count of a call that began after its request had ended; nil otherwise
 	over     atomic.Bool
 	heard    atomic.Bool // the callback has received the reply
 
@@ -85,10 +85,7 @@ func (s *Starter) Start(ctx context.Context, tracer *tracing.Tracer, trail *trac
 	}
 	activity := tracer.Client().Activity()
 	if c.opened = trail.Open(activity); !c.opened && trail.Ended() {
-		c.late = trail.Decisions()
-		for _, d := range c.late {
-			activity.Counter(d.Channel).Begin(d.Color)
-		}
+		c.endLate = countDecisions(activity, trail.Decisions())
 	}
 	c.rules = s.rules(ctx, tracer.Client(), trail)
 	return c
@@ -125,9 +122,8 @@ func (c *Call) End() {
 	if c.opened {
 		c.trail.Close()
 	}
-	activity := c.tracer.Client().Activity()
-	for _, d := range c.late {
-		activity.Counter(d.Channel).End(d.Color)
+	if c.endLate != nil {
+		c.endLate()
 	}
 }
 

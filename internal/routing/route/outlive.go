@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
@@ -14,7 +15,7 @@ func (c *Call) Trail() *tracing.Trail { return c.trail }
 // Hold counts the call as in flight until End, even if its request ends earlier. It is for work
 // that continues after the response, such as a stream. Call it before End.
 func (c *Call) Hold() {
-	if c.opened || c.late != nil {
+	if c.opened || c.endLate != nil {
 		return // counts until End without it
 	}
 	release := c.trail.Hold()
@@ -80,13 +81,22 @@ func (c *Call) count() (done func()) {
 	if !c.trail.Ended() {
 		return c.trail.Hold()
 	}
-	decisions, activity := c.trail.Decisions(), c.tracer.Client().Activity()
-	for _, d := range decisions {
-		activity.Counter(d.Channel).Begin(d.Color)
+	return countDecisions(c.tracer.Client().Activity(), c.trail.Decisions())
+}
+
+// countDecisions counts the decisions of a request that has ended as in flight, until done is called.
+func countDecisions(activity *sdk.Activity, decisions []sdk.Decision) (done func()) {
+	isStray := make([]bool, len(decisions))
+	for i, d := range decisions {
+		isStray[i] = activity.Counter(d.Channel).BeginDecision(d)
 	}
 	return sync.OnceFunc(func() {
-		for _, d := range decisions {
-			activity.Counter(d.Channel).End(d.Color)
+		for i, d := range decisions {
+			if c := activity.Counter(d.Channel); isStray[i] {
+				c.EndStray(d.Color)
+			} else {
+				c.End(d.Color)
+			}
 		}
 	})
 }

@@ -31,6 +31,9 @@ func (p *process) call(ctx context.Context, rq *request, n *node) error {
 	if p.plain {
 		return p.attempts(rq, n, func(sub *subscription) ([]instance, string) {
 			all := sub.list.All()
+			if p.w.cfg.ignoresWeights {
+				return p.available(all), forwarded(ctx)
+			}
 			return p.byWeight(sub, all), forwarded(ctx)
 		})
 	}
@@ -145,7 +148,7 @@ func (p *process) send(rq *request, n *node, to *process, text string) error {
 		case to.refuses.Load():
 			answer <- errRefused
 		default:
-			err := to.handle(rq, n, text)
+			err := to.handle(rq, n, text, !p.plain || p.w.cfg.without.target)
 			if to.dead.Load() {
 				err = errRefused
 			}
@@ -164,8 +167,8 @@ func (p *process) send(rq *request, n *node, to *process, text string) error {
 	}
 }
 
-// handle processes a received request.
-func (p *process) handle(rq *request, n *node, text string) error {
+// handle processes a received request. isDirect is the result of the check of its target.
+func (p *process) handle(rq *request, n *node, text string, isDirect bool) error {
 	p.running.Add(1)
 	defer p.running.Add(-1)
 	rq.received(p, text)
@@ -176,7 +179,12 @@ func (p *process) handle(rq *request, n *node, text string) error {
 	if !p.w.cfg.without.earlierWork {
 		defer p.client.Activity().Track("", n.service).End()
 	}
-	ctx, trail := p.tracer.Receive(ctx, text, text != "")
+	var trail *tracing.Trail
+	if isDirect && text != "" {
+		ctx, trail = p.tracer.ReceiveDirect(ctx, text)
+	} else {
+		ctx, trail = p.tracer.Receive(ctx, text, text != "")
+	}
 	if trail.Open(p.client.Activity()) {
 		defer trail.Close()
 	}

@@ -43,6 +43,7 @@ func TestMutantsAreCaught(t *testing.T) {
 			func(seed uint64) config { return closing(seed, (*simulation).closeCutOff) }, "I1"},
 		{"C7: the carried colour wins", mutant{ownColor: true},
 			func(seed uint64) config { return gray(seed, (*simulation).ramp) }, "edge"},
+		{"C8: silence before the colour is disabled", mutant{strays: true}, ignoringWeights, "model"},
 		{"the trail forgets", mutant{memory: true},
 			func(seed uint64) config { return gray(seed, (*simulation).ramp) }, "I1"},
 		{"C10: abort in one publish", mutant{},

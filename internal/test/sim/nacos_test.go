@@ -121,6 +121,12 @@ func (s *configServer) seen(r sdk.Report) sdk.Report {
 		return withCounters(r, func(c *sdk.ChannelReport) {
 			was, _ := frozen.Of(c.Channel)
 			c.InFlight, c.Starts = sdk.PerColor[int64]{}, was.Starts
+			c.StrayInFlight, c.StrayStarts = sdk.PerColor[int64]{}, was.StrayStarts
+		})
+	}
+	if without.strays {
+		r = withCounters(r, func(c *sdk.ChannelReport) {
+			c.StrayInFlight, c.StrayStarts = sdk.PerColor[int64]{}, sdk.PerColor[int64]{}
 		})
 	}
 	if without.undecided {
@@ -131,6 +137,7 @@ func (s *configServer) seen(r sdk.Report) sdk.Report {
 			for _, color := range sdk.Colors {
 				if r.Identity.Color != color {
 					c.InFlight, c.Starts = c.InFlight.With(color, 0), c.Starts.With(color, 0)
+					c.StrayInFlight, c.StrayStarts = c.StrayInFlight.With(color, 0), c.StrayStarts.With(color, 0)
 				}
 			}
 		})

@@ -31,6 +31,7 @@ var scenarios = []scenario{
 	{"release, a process joins with an old file", reporting(withJoin((*simulation).closeAfterActivation))},
 	{"release, streams from before", reporting((*simulation).closeWithStreams)},
 	{"release, aborted", reporting((*simulation).abortAfterActivation)},
+	{"close, callers ignore weights", ignoringWeights},
 	{"close, a process restarts", func(seed uint64) config { return closing(seed, withRestart((*simulation).close)) }},
 	{"close, a process joins with an old file", func(seed uint64) config { return closing(seed, withJoin((*simulation).close)) }},
 	{"close, a drained process restarts", func(seed uint64) config { return closing(seed, (*simulation).closeAndRestart) }},
@@ -59,6 +60,16 @@ func closing(seed uint64, script func(*simulation)) config {
 		seed: seed, blue: sdk.Full, share: sdk.Both(1), starters: true,
 		lossy: seed%2 == 0, slow: 150 * int(seed%4/2), script: script,
 	}
+}
+
+// ignoringWeights returns a config in which callers without the SDK call blue until it is disabled.
+func ignoringWeights(seed uint64) config {
+	c := closing(seed, func(w *simulation) {
+		w.store = w.store.With(store.WithTimeout(2000 * tick))
+		w.close()
+	})
+	c.ignoresWeights = true
+	return c
 }
 
 // gray returns a config that starts with a small share on blue.
@@ -130,7 +141,7 @@ func (w *simulation) closeAfterActivation() {
 func (w *simulation) closeWithStreams() {
 	for _, p := range w.find("C-") {
 		stream := &node{service: "C", lasts: w.delay(3000)}
-		w.flights.Go(func() { _ = p.handle(w.request("stream", stream), stream, "") })
+		w.flights.Go(func() { _ = p.handle(w.request("stream", stream), stream, "", false) })
 	}
 	w.closeAfterActivation()
 }

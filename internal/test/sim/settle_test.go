@@ -65,7 +65,18 @@ func TestViewsInAClose(t *testing.T) {
 // colour until its list is updated. Its other requests show that it exists, so control waits for
 // the quiet time.
 func TestQuietTimeForCallersThatDoNotReport(t *testing.T) {
-	holdsAndBreaks(t, "I3", mutant{undecided: true}, func(seed uint64) config {
+	holdsAndBreaks(t, "I3", mutant{undecided: true}, lateCaller(""))
+}
+
+// TestQuietTimeForCallersThatPassDecisionsOn covers the same caller if its requests have decisions.
+func TestQuietTimeForCallersThatPassDecisionsOn(t *testing.T) {
+	holdsAndBreaks(t, "I3", mutant{target: true}, lateCaller("#7~"+channelName+":g:2"))
+}
+
+// lateCaller returns configs with a caller without the SDK that sends the text, and that calls blue
+// once after it was disabled.
+func lateCaller(text string) func(seed uint64) config {
+	return func(seed uint64) config {
 		c := silent(directed(measured(func(w *simulation) {
 			w.wait(700) // until the caller has its first list
 			caller := w.find("caller")[0]
@@ -73,7 +84,7 @@ func TestQuietTimeForCallersThatDoNotReport(t *testing.T) {
 			call := func(color sdk.Color) {
 				i := slices.IndexFunc(list, func(i instance) bool { return i.color == color })
 				if color == sdk.Green || slices.Contains(caller.subs["A"].list.All(), list[i]) {
-					w.flights.Go(func() { _ = caller.send(w.request("plain", step("", step("A"))), step("A"), list[i].p, "") })
+					w.flights.Go(func() { _ = caller.send(w.request("plain", step("", step("A"))), step("A"), list[i].p, text) })
 				}
 			}
 			done := make(chan struct{})
@@ -98,5 +109,5 @@ func TestQuietTimeForCallersThatDoNotReport(t *testing.T) {
 		})(seed)))
 		c.viewDelay = map[string]time.Duration{"caller-1>A": 600 * tick}
 		return c
-	})
+	}
 }

@@ -42,6 +42,8 @@ type mutant struct {
 	ownColor      bool // C7: the carried colour has priority over the process's own
 	quiet         bool // C8: no quiet time
 	undecided     bool // C8: callers without the SDK are not detected
+	target        bool // C8: a caller that passes decisions on is taken for one with the SDK
+	strays        bool // C8: the zero rounds wait for stray requests
 	fineWeight    bool // C9: the minimum weight is 1 of 100
 	memory        bool // decisions are not stored in the trail, so each call decides again
 }
@@ -59,22 +61,23 @@ func drawLimits(seed uint64) limits {
 
 // config configures one run.
 type config struct {
-	seed     uint64
-	blue     sdk.Stage // stage at the start; green is full
-	share    sdk.PerColor[int]
-	idle     bool // no release is active at the start
-	lossy    bool // some pushes and reports are lost
-	slow     int  // maximum additional processing time of X in ticks, for some requests; 0 for none
-	limits   limits
-	starters bool
-	silent   bool // no requests except those of the script
-	empty    bool // no processes
-	without  mutant
-	skip     []spec // processes that the script starts later
-	unseen   string // a service that is never called
-	measured bool   // the quiet time is determined from the reports
-	pace     int    // ticks between two requests; 0 means 3
-	kinds    []string
+	seed           uint64
+	blue           sdk.Stage // stage at the start; green is full
+	share          sdk.PerColor[int]
+	idle           bool // no release is active at the start
+	lossy          bool // some pushes and reports are lost
+	slow           int  // maximum additional processing time of X in ticks, for some requests; 0 for none
+	limits         limits
+	starters       bool
+	ignoresWeights bool // callers without the SDK choose evenly among the enabled instances
+	silent         bool // no requests except those of the script
+	empty          bool // no processes
+	without        mutant
+	skip           []spec // processes that the script starts later
+	unseen         string // a service that is never called
+	measured       bool   // the quiet time is determined from the reports
+	pace           int    // ticks between two requests; 0 means 3
+	kinds          []string
 
 	// Fixed delays, by prefix of the boot ID ("A-blue") or by "caller>service".
 	rulesDelay map[string]time.Duration

@@ -176,7 +176,7 @@ func (s *Stamper) Receive(ctx context.Context, msg propagation.TextMapCarrier) (
 	if servingMember != member {
 		ctx = tracing.ContextWithBaggage(ctx, servingMember)
 	}
-	return s.tracer.Receive(ctx, serving, serving != "")
+	return s.tracer.ReceiveDirect(ctx, serving)
 }
 
 // SameDecisions reports whether the handlers of two messages would have the same lane and the same
