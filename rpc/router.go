@@ -29,6 +29,8 @@ type routers struct {
 	timeout    time.Duration                // the longest one of all references
 
 	chains         map[*common.URL]map[string]router.PriorityRouter // all routers by name, for registry directories; nil: the cluster exists already
+	incomplete     map[*common.URL]*ruleRouters                     // chains that dubbo-go is creating
+	chainLength    int                                              // number of router factories that add to a chain
 	tags           tagRules
 	balancer       balancer
 	recheckPending atomic.Bool // a recheck of the parts is scheduled
@@ -36,7 +38,7 @@ type routers struct {
 
 func newRouters(tracer *tracing.Tracer) *routers {
 	return &routers{tracer: tracer, byURL: map[*common.URL]*colorRouter{}, made: map[*common.URL]*colorRouter{},
-		chains: map[*common.URL]map[string]router.PriorityRouter{}}
+		chains: map[*common.URL]map[string]router.PriorityRouter{}, incomplete: map[*common.URL]*ruleRouters{}}
 }
 
 // NewPriorityRouter implements dubbo-go's router.PriorityRouterFactory. The first call with a
@@ -53,6 +55,9 @@ func (f *routers) NewPriorityRouter(url *common.URL) (router.PriorityRouter, err
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if url.SubURL != nil {
+		r.rules = f.joinChain(url, extensionName, nil)
+	}
 	switch {
 	case url.SubURL == nil:
 		r.fixed = true
@@ -101,6 +106,7 @@ type colorRouter struct {
 	classify func(base.Invoker) view.Class
 	list     route.List[base.Invoker]
 	clusters atomic.Pointer[clusters]    // nil: the list contains instances
+	rules    *ruleRouters                // nil: the directory belongs to no registry
 	fixed    bool                        // the directory's list never changes
 	direct   bool                        // the program configured the addresses, not a registry
 	above    atomic.Pointer[colorRouter] // router that chooses among this and other registries; nil: none
@@ -111,8 +117,8 @@ type colorRouter struct {
 	uniform  atomic.Pointer[uniform]     // nil: the list is not uniform
 }
 
-// Priority puts the router behind all others. Instances that other routers exclude then do not
-// count as live.
+// Priority puts the router behind all others, so that it has the last word: see
+// [colorRouter.routeWithinColor].
 func (r *colorRouter) Priority() int64 { return math.MaxInt32 }
 
 // URL returns the consumer's URL.
@@ -165,6 +171,12 @@ func (r *colorRouter) Route(invokers []base.Invoker, consumer *common.URL, inv b
 	if cs := r.clusters.Load(); cs != nil && len(invokers) > 0 {
 		return cs.pick(c, invokers)
 	}
+	if c != nil && r.clusters.Load() == nil {
+		if left := r.routeWithinColor(c, invokers, consumer, inv); len(left) > 0 {
+			write(r.owner.tracer, c.Trail(), left[0].GetURL(), inv)
+			return left
+		}
+	}
 	if c == nil || len(invokers) == 0 {
 		return r.list.Baseline(invokers, r.classify)
 	}
@@ -173,6 +185,7 @@ func (r *colorRouter) Route(invokers []base.Invoker, consumer *common.URL, inv b
 		return invokers
 	}
 	defer write(r.owner.tracer, c.Trail(), invokers[0].GetURL(), inv)
+	// Instances that the other routers exclude do not count as live here.
 	left := route.Pick(c, r.list.Among(invokers, r.classify)).Instances
 	if len(left) == 0 && r.fixed {
 		// The router above saw more instances in this group a moment ago. dubbo-go panics when it

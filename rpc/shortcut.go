@@ -166,6 +166,7 @@ func (n *noted) NewPriorityRouter(url *common.URL) (router.PriorityRouter, error
 func (f *routers) note(url *common.URL, name string, r router.PriorityRouter) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.joinChain(url, name, r)
 	chain, known := f.chains[url]
 	switch {
 	case !known:
@@ -224,11 +225,7 @@ var clusterNames = []string{
 
 // shorten puts a shortcut under each of dubbo-go's clusters that is linked into the program.
 func (f *routers) shorten() {
-	for name, factory := range extension.GetRouterFactories() {
-		if name != extensionName {
-			extension.SetRouterFactory(name, func() router.PriorityRouterFactory { return &noted{factory(), name, f} })
-		}
-	}
+	f.noteRouters()
 	for _, name := range clusterNames {
 		if c, err := extension.GetCluster(name); err == nil {
 			short := &shortCluster{c, f}
