@@ -80,7 +80,7 @@ func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Opt
 		go n.verify(ctx)
 	}
 	n.unsub = client.Subscribe(func(*sdk.Rules) { n.poke() })
-	client.AddPart("registry", sdk.PartFunc(n.behind))
+	client.AddPart("registry", sdk.PartFunc(func(ch *sdk.Channel) []string { return append(n.behind(ch), n.subs.pending()...) }))
 	client.OnShutdown(sdk.StopRPC, "registry", n.Shutdown)
 	return n
 }

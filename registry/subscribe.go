@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
@@ -15,6 +16,9 @@ import (
 // which the process is already subscribed. Frameworks read the instances first and subscribe
 // afterwards. They would miss a push in between until the service changes again, which may take
 // days. The callback is never called concurrently, and the last list it receives is the newest.
+//
+// If the server is unreachable, Subscribe returns success and subscribes later, so that a process
+// can start during an outage.
 //
 // Two kinds of changes are delivered later, because callers often reconnect before providers do
 // after an outage:
@@ -30,10 +34,17 @@ func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	sub := &subscriber{deliver: param.SubscribeCallback, lost: n.lost, probe: n.cfg.probe}
 	// Modify param itself: Unsubscribe identifies a callback by its address in param.
 	param.SubscribeCallback = sub.take
-	if err := n.attach(param, sub); err != nil {
+	err := n.attach(param, sub)
+	if err != nil && !n.unreachable(err) {
 		return err
 	}
+	sub.isPending.Store(err != nil)
 	n.subs.add(param, sub)
+	if err != nil {
+		n.log.Warn("bluegreen: the registry does not answer; subscribing as soon as it does", "service", param.ServiceName, "error", err)
+		n.subscribeLater(param, sub)
+		n.client.Recheck()
+	}
 	return nil
 }
 
@@ -94,6 +105,8 @@ const emptyHold = 10 * time.Second
 type subscriber struct {
 	lost  func(before, list []model.Instance) []model.Instance
 	probe func(model.Instance) bool
+
+	isPending atomic.Bool // the registry has not confirmed the subscription yet
 
 	mu        sync.Mutex // held while deliver runs
 	deliver   func([]model.Instance, error)

@@ -11,13 +11,17 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 	"go.opentelemetry.io/otel/trace"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
@@ -330,4 +334,47 @@ func TestReportsUncolouredInstances(t *testing.T) {
 	eventually.True(t, "it is also when it is alone", sees(want))
 	f.push([]model.Instance{instance("10.0.0.1", 80, "blue", 100)}, nil)
 	eventually.True(t, "it has a colour now", sees(nil))
+}
+
+// slow is a registry that does not answer the first subscriptions in time.
+type slow struct {
+	*fake
+	timeouts atomic.Int64
+}
+
+func (s *slow) Subscribe(p *vo.SubscribeParam) error {
+	if s.timeouts.Add(-1) >= 0 {
+		return status.Error(codes.DeadlineExceeded, "context deadline exceeded")
+	}
+	return s.fake.Subscribe(p)
+}
+
+func TestOpenWhileNacosIsSlow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source, err := sdk.NewMemorySource(checkout(1, 1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		client := sdktest.NewClient(t, sdk.Identity{Service: "gateway"}, source)
+		nacos := &slow{fake: &fake{list: []model.Instance{instance("blue", 1, "blue", 100), instance("green", 1, "green", 100)}}}
+		nacos.timeouts.Store(3)
+		s, err := Open(tracing.New(client), registry.Decorate(nacos, client), "", "order")
+		if err != nil {
+			t.Fatal(err)
+		}
+		pick := func() error {
+			synctest.Wait()
+			_, call := s.Begin(t.Context())
+			defer call.End()
+			_, err := call.Pick()
+			return err
+		}
+		if err := pick(); !errors.Is(err, ErrNoInstance) || client.Converged("checkout") {
+			t.Errorf("before the first list: got %v, converged %t, want ErrNoInstance and false", err, client.Converged("checkout"))
+		}
+		time.Sleep(time.Minute)
+		if err := pick(); err != nil || !client.Converged("checkout") {
+			t.Errorf("after the first list: got %v, converged %t, want an instance and true", err, client.Converged("checkout"))
+		}
+	})
 }

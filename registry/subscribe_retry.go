@@ -1,0 +1,55 @@
+package registry
+
+import (
+	"slices"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// subscribeRetry is the least pause before another attempt to subscribe.
+const subscribeRetry = time.Second
+
+// subscribeLater repeats a subscription until the registry answers, or until it is no longer needed.
+func (n *Naming) subscribeLater(param *vo.SubscribeParam, sub *subscriber) {
+	time.AfterFunc(subscribeRetry+sdk.RandomDelay(subscribeRetry), func() {
+		n.mu.Lock()
+		isClosed := n.closed
+		n.mu.Unlock()
+		if isClosed || !n.subs.has(param) {
+			return
+		}
+		_ = n.INamingClient.Unsubscribe(param) // the client has kept the callback of the failed attempt
+		err := n.attach(param, sub)
+		switch {
+		case !n.subs.has(param): // ended in the meantime
+			_ = n.INamingClient.Unsubscribe(param)
+		case err != nil:
+			n.subscribeLater(param, sub)
+		default:
+			sub.isPending.Store(false)
+			n.client.Recheck()
+		}
+	})
+}
+
+func (s *subscriptions) has(param *vo.SubscribeParam) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.live[param] != nil
+}
+
+// pending returns a blocker for each subscription that the registry has not confirmed.
+func (s *subscriptions) pending() (blockers []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for param, sub := range s.live {
+		if sub.isPending.Load() {
+			blockers = append(blockers, "registry: not subscribed to "+param.ServiceName)
+		}
+	}
+	slices.Sort(blockers)
+	return blockers
+}
