@@ -22,6 +22,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/metadata/info"
 	"dubbo.apache.org/dubbo-go/v3/metadata/mapping"
 	_ "dubbo.apache.org/dubbo-go/v3/metadata/mapping/metadata" // provides the mapping that workaround.NewMapping wraps
+	"dubbo.apache.org/dubbo-go/v3/protocol/protocolwrapper"
 
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/falsewarning"
@@ -164,6 +165,7 @@ func (in *Installed) extend() {
 	extension.SetFilter(providerFilterName, func() filter.Filter { return &providerFilter{in.tracer, &in.running} })
 	hash := &workaround.ConsistentHash{}
 	extension.SetLoadbalance(constant.LoadBalanceKeyConsistentHashing, func() loadbalance.LoadBalance { return hash })
+	extension.SetProtocol(protocolwrapper.FILTER, workaround.ClosingProtocol)
 	extension.SetConfigPostProcessor(extensionName, in)
 	workaround.DropFalseWarningsOfProviders(falsewarning.Is)
 	names := workaround.NewMapping(extension.GetGlobalServiceNameMapping(), in.tracer.Client())

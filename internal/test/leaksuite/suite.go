@@ -62,7 +62,10 @@ func Run(t *testing.T, target Target) {
 		s.cycle()
 	}
 	s.measure(fmt.Sprintf("%d times out and back", target.Cycles), func(c *caller, now dubbotest.Held) error {
-		return s.flat(c, now, target.Cycles)
+		if c.Cfg.Plain {
+			return s.flat(c, now, target.Cycles)
+		}
+		return s.flat(c, now, 0)
 	})
 	s.blue.Stop()
 	s.green.Stop()

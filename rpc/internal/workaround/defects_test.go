@@ -19,6 +19,7 @@ var defects = map[string]struct{ file, code string }{
 	"nacos_outage.go": {"registry/nacos/registry.go", `ac.lastAvailable = err == nil`},
 	"nil_invoker.go": {"cluster/cluster/failfast/cluster_invoker.go", `ivk := invoker.DoSelect(loadbalance, invocation, invokers, nil)
 		return ivk.Invoke(ctx, invocation)`},
+	"open_connection.go": {"protocol/triple/client.go", `// There is no need to release resources right now.`},
 	"shared_invocation.go": {"cluster/cluster/forking/cluster_invoker.go", `go func(k protocolbase.Invoker) {
 		result := k.Invoke(ctx, invocation)`},
 	"short_shutdown.go": {"graceful_shutdown/shutdown.go", `shutdown.RejectRequest.Store(true)

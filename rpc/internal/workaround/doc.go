@@ -11,6 +11,8 @@
 //
 //   - the field conn of triple's streams, the only way to notice the end of a stream
 //     (TestStreamsCountUntilTheyEnd, TestUnknownStreamsAreLeftAlone),
+//   - the fields that lead from a triple invoker to its connection
+//     (TestConnectionOfRemovedInstanceIsClosed),
 //   - the ring of consistenthashing, which callers in other languages share
 //     (TestConsistentHashIsDubbos),
 //   - the way in which directories learn of instances that are about to stop

@@ -1,0 +1,36 @@
+package rpc_test
+
+import (
+	"runtime"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// The connection stays while a stream uses it.
+func TestConnectionOfRemovedInstanceIsClosed(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("nodes count their connections only on Linux")
+	}
+	t.Parallel()
+	w := newTestRegistry(t, active("checkout", 1, 1, 0, "order"))
+	cfg := w.config("order", "green")
+	cfg.Provide = []string{"s.order"}
+	w.launch(cfg)
+	cfg.Color = "blue"
+	blue := w.launch(cfg)
+	gateway := w.gateway(1, "s.order")
+	if got := colors(gateway.Open("s.order", "", 1)); got.Blue != 1 {
+		t.Fatalf("got streams %+v, want one on blue", got)
+	}
+	out := active("checkout", 2, 0, 1, "order")
+	out.Stage.Blue = sdk.Out
+	w.publish(out)
+	w.converged(2, gateway)
+	if got := gateway.Say(""); len(got.Errors) > 0 || gateway.Held().Conns[blue.Cfg.Port] != 1 {
+		t.Errorf("got %+v and %+v, want the stream on its connection", got, gateway.Held().Conns)
+	}
+	gateway.Hang()
+	eventually.True(t, "the connection to blue is closed", func() bool { return gateway.Held().Conns[blue.Cfg.Port] == 0 })
+}

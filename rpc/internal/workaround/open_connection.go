@@ -1,0 +1,103 @@
+// Defect: dubbo-go v3.3.2 does not close the triple connection of an instance that has left the
+// registry. If the provider keeps running, as in a drain without a restart, the connection stays.
+//
+// Workaround: when dubbo-go destroys the invoker, its connection is closed as soon as no call uses
+// it. TestConnectionOfRemovedInstanceIsClosed fails if the fields that lead to it change.
+//
+// Obsolete when: clientManager.close closes the connection.
+
+package workaround
+
+import (
+	"context"
+	"net/http"
+	"reflect"
+	"time"
+	"unsafe"
+	"weak"
+
+	"dubbo.apache.org/dubbo-go/v3/common"
+	"dubbo.apache.org/dubbo-go/v3/protocol/base"
+	"dubbo.apache.org/dubbo-go/v3/protocol/protocolwrapper"
+	"golang.org/x/net/http2"
+)
+
+// ClosingProtocol returns the replacement of dubbo-go's protocol "filter", which creates the invoker
+// of each instance in a registry.
+func ClosingProtocol() base.Protocol { return closingProtocol{protocolwrapper.GetProtocol()} }
+
+type closingProtocol struct{ base.Protocol }
+
+// Refer implements base.Protocol.
+func (p closingProtocol) Refer(url *common.URL) base.Invoker {
+	invoker := p.Protocol.Refer(url)
+	if invoker != nil {
+		closeOnDestroy(invoker)
+	}
+	return invoker
+}
+
+// closeOnDestroy extends the function with which Destroy ends the health watch of a triple invoker.
+// It does nothing for other invokers.
+func closeOnDestroy(invoker base.Invoker) {
+	v := reflect.ValueOf(invoker)
+	if inner := fieldAt(v, "invoker"); inner.IsValid() { // behind the filters
+		v = inner
+	}
+	cancel := pointerTo[context.CancelFunc](fieldAt(v, "watchCancel"))
+	field := pointerTo[http.RoundTripper](fieldAt(v, "clientManager", "triClient", "protocolClient", "HTTPClient", "Transport"))
+	if cancel == nil || field == nil {
+		return
+	}
+	transport, ok := (*field).(*http2.Transport)
+	if !ok {
+		return
+	}
+	endWatch, connections := *cancel, weak.Make(transport)
+	*cancel = func() {
+		if endWatch != nil {
+			endWatch()
+		}
+		closeWhenIdle(connections, firstClosePause)
+	}
+}
+
+// Limits of the pause between two attempts to close a connection.
+const (
+	firstClosePause   = time.Second
+	longestClosePause = 30 * time.Second
+)
+
+// closeWhenIdle closes the idle connections of the transport after the pause. It repeats this until
+// the garbage collector has freed the transport, which an open connection prevents.
+func closeWhenIdle(transport weak.Pointer[http2.Transport], pause time.Duration) {
+	time.AfterFunc(pause, func() {
+		if t := transport.Value(); t != nil {
+			t.CloseIdleConnections()
+			closeWhenIdle(transport, min(2*pause, longestClosePause))
+		}
+	})
+}
+
+// fieldAt follows the named fields through pointers and interfaces. The result is invalid if one is
+// missing.
+func fieldAt(v reflect.Value, names ...string) reflect.Value {
+	for _, name := range names {
+		for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+			v = v.Elem()
+		}
+		if v.Kind() != reflect.Struct {
+			return reflect.Value{}
+		}
+		v = v.FieldByName(name)
+	}
+	return v
+}
+
+// pointerTo returns the address of a field, or nil if it is not a T.
+func pointerTo[T any](field reflect.Value) *T {
+	if !field.CanAddr() || field.Type() != reflect.TypeFor[T]() {
+		return nil
+	}
+	return (*T)(unsafe.Pointer(field.UnsafeAddr())) //nolint:gosec // its type was compared
+}
