@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/codes"
@@ -37,6 +38,8 @@ type Gate struct {
 	client *sdk.Client
 	self   sdk.Identity
 	laned  bool // also opens in a lane
+	// isVacant is set by the gate's job while the colour at stage full has no process for it.
+	isVacant atomic.Bool
 
 	mu      sync.Mutex
 	running int64
@@ -134,7 +137,7 @@ func (g *Gate) closedReason() error {
 	}
 	rules := g.client.Rules()
 	stage := rules.StageOf(g.self.Service, g.self.Color)
-	if stage == sdk.Full && g.self.Lane == "" {
+	if stage == sdk.Full && g.self.Lane == "" || g.standsIn(rules) {
 		return nil
 	}
 	if rules.Origin() == sdk.NotLoaded {

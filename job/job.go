@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/standin"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -68,6 +69,8 @@ type Job struct {
 	slots  chan struct{} // limits concurrent claims, see mostClaims
 	tries  sync.WaitGroup
 
+	vacancy standin.Vacancy // used only by reconcileLoop
+
 	mu        sync.Mutex
 	agreement *Agreement // newest one that this process has read or written
 	learned   time.Time  // when this process first saw its revision
@@ -125,7 +128,8 @@ func (j *Job) reconcileLoop() {
 	defer leave()
 	defer j.watch()()
 	for j.ctx.Err() == nil {
-		pause.Until(j.ctx, j.wake, j.reconcileShards())
+		next := j.reconcileStandIn()
+		pause.Until(j.ctx, j.wake, sooner(next, j.reconcileShards()))
 	}
 }
 

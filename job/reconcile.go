@@ -160,7 +160,8 @@ func (j *Job) opened() {
 
 // mayStart reports whether the rules allow a member to start shards at the times of the schedule.
 func (j *Job) mayStart(m Member) bool {
-	return serving(j.gate.client.Rules(), j.gate.self.Service, "", nil)(m)
+	rules := j.gate.client.Rules()
+	return serving(rules, j.gate.self.Service, "", nil)(m) || m.Color == j.self.Color && j.gate.standsIn(rules)
 }
 
 // syncAgreement reads the agreement, and updates it if this process is responsible for that. The result may

@@ -77,6 +77,8 @@ type place struct {
 	// nil: not known yet.
 	members atomic.Pointer[[]sdk.Caller]
 	stale   atomic.Bool // the topics have changed since the member began to join
+	// standsIn is set while the other colour has left the group without a member.
+	standsIn atomic.Bool
 }
 
 // allColors are the colours of the three groups.
@@ -101,6 +103,7 @@ func Run(client *sdk.Client, follower *Follower, group string, topics []string, 
 	r.unsub = append(r.unsub, client.Subscribe(func(*sdk.Rules) { r.poke() }), follower.subscribe(r.poke))
 	r.addLanes()
 	r.watcher.Go(r.watch)
+	r.watcher.Go(r.watchVacancies)
 	client.AddPart(sdk.KindMQ, part{r})
 	if d, ok := driver.(Describer); ok {
 		client.AddPart(subscriberSection, subscriberPart{d, r})
@@ -182,7 +185,7 @@ func (r *Runner) wants(p *place) bool {
 	if p.lane != "" {
 		return r.wantsLane(p)
 	}
-	return r.wanted().Has(p.color)
+	return r.wanted().Has(p.color) || r.standsIn(p)
 }
 
 func (r *Runner) member(p *place) Member {

@@ -13,7 +13,7 @@ import (
 
 var (
 	stages   = []string{sdk.Out.String(), sdk.Registered.String(), sdk.Consuming.String(), sdk.Full.String()}
-	kinds    = []store.HoldKind{store.Missing, store.Short, store.Behind, store.Blind, store.Differs, store.Outdated}
+	kinds    = []store.HoldKind{store.Missing, store.Short, store.Behind, store.Blind, store.Differs, store.Outdated, store.Down}
 	states   = []string{string(gate.NoEvidence), string(gate.Undecided), string(gate.Healthy), string(gate.Worse)}
 	statuses = []string{
 		string(run.Running), string(run.Holding), string(run.Waiting), string(run.Paused), string(run.Failed),

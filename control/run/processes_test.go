@@ -117,3 +117,27 @@ func (f checkerFunc) Check(_ context.Context, _ *plan.Gate, s gate.Subject) gate
 	f(s)
 	return gate.Answer{}
 }
+
+func TestDeathOfTheOldColourStopsTheRamp(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		text := strings.Replace(shopPlan, "hold: 1m", "hold: 5m", 1)
+		until(t, w, text, Holding)
+		before := w.published()
+		dead := w.clients["order/green"]
+		sdktest.Shutdown(t, dead)
+		rec, _ := until(t, w, text, Failed)
+		if !strings.Contains(rec.State.Why, "order/green down") || rec.Step().String() != "share blue=1 green=99" {
+			t.Fatalf("got %+v at %s, want a failure at 1 %% that names order/green", rec.State, rec.Step())
+		}
+		if _, err := w.runner().Abort(t.Context(), "checkout", ""); err == nil || !strings.Contains(err.Error(), "green cannot take all traffic") {
+			t.Errorf("abort: got %v, want a refusal", err)
+		}
+		if got := w.published(); got != before {
+			t.Errorf("published:\n%s\nwant:\n%s", got, before)
+		}
+		w.start("order", sdk.Green, "v1")
+		if rec, _ = until(t, w, text, Aborted); rec.State.Status != Aborted {
+			t.Errorf("after the return of green: %+v", rec.State)
+		}
+	})
+}

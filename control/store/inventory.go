@@ -117,14 +117,19 @@ func (s *Store) replicasOf(service string, color sdk.Color) (n int, isSet bool) 
 // TrackProcesses adds the processes that report now to the stored roster of the channel's release.
 // Operations do this while they wait. Call it between them, so that a process which starts and
 // loses its connection in that time is expected later. It returns the faults of the processes, see
-// [Status.Faults].
+// [Status.Faults]. A colour is not down while its processes may only be reconnecting.
 func (s *Store) TrackProcesses(ctx context.Context, channel string) (faults []Hold, err error) {
 	r, err := s.loadOperation(ctx, channel)
 	if err != nil || !r.doc.IsActive() {
 		return nil, err
 	}
 	if unreadable, _ := r.observe(ctx, nil); len(unreadable) == 0 {
-		r.roster.With(func(ro *roster.Roster) { faults = r.faults(ro, sdk.Colors[:]...) })
+		r.roster.With(func(ro *roster.Roster) {
+			mayReturn := r.reconnecting(ro)
+			faults = slices.DeleteFunc(r.faults(ro, sdk.Colors[:]...), func(f Hold) bool {
+				return f.Kind == Down && slices.ContainsFunc(mayReturn, func(h Hold) bool { return h.Service == f.Service && h.Color == f.Color })
+			})
+		})
 	}
 	r.trySaveRoster(ctx, true)
 	return faults, nil

@@ -125,7 +125,7 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 	if err != nil {
 		return r.doc, err
 	}
-	if err := r.awaitNoFaults(ctx, withShare(share)...); err != nil {
+	if err := r.awaitNoFaults(ctx, share); err != nil {
 		return r.doc, err
 	}
 	for _, c := range sdk.Colors {
@@ -155,7 +155,7 @@ func (s *Store) Promote(ctx context.Context, channel string, color sdk.Color) (D
 	if !r.doc.IsActive() || r.doc.Stage.Of(color) != sdk.Full {
 		next, err := Promote(r.doc.Channel, color)
 		if err == nil {
-			err = r.awaitNoFaults(ctx, color)
+			err = r.awaitNoFaults(ctx, only(color))
 		}
 		if err := r.publish(ctx, next, err, "promote "+color.String()); err != nil {
 			return r.doc, err
@@ -180,7 +180,7 @@ func (s *Store) Close(ctx context.Context, channel string, color sdk.Color) (*Ce
 		return nil, err
 	}
 	if r.doc.Stage.Of(color) != sdk.Out {
-		if err := r.awaitNoFaults(ctx, color.Other()); err != nil {
+		if err := r.awaitNoFaults(ctx, only(color.Other())); err != nil {
 			return nil, err
 		}
 		if err := r.refuseUncoloured(); err != nil {
@@ -242,7 +242,8 @@ func (r *operation) takeOut(ctx context.Context, color sdk.Color, op string) err
 // Abort removes a colour from the release at once. The first publish takes away its share,
 // consumer groups and jobs, without a wait before it. Abort takes the colour out when its work
 // has ended, at the latest after the limit of [WithAbortLimit]. If hard is true, one publish does
-// all of this, and requests in flight on the colour continue as cross-colour calls.
+// all of this, and requests in flight on the colour continue as cross-colour calls. Unless forced,
+// Abort refuses if the other colour is [Down].
 //
 // Abort returns the certificate. After an error, the channel's document shows whether the colour
 // has lost its share and whether it is out.
@@ -257,7 +258,9 @@ func (s *Store) Abort(ctx context.Context, channel string, color sdk.Color, hard
 	if r.doc.Stage.Of(color) == sdk.Out {
 		return r.certifyAborted(ctx, color)
 	}
-	r.observe(ctx, nil)
+	if err := r.refuseDown(ctx, color.Other()); err != nil {
+		return nil, err
+	}
 	if hard {
 		r.observe(ctx, noBlockers) // dead processes must not count in the proof that the other colour serves
 		next, err := WithdrawHard(r.doc.Channel, color)

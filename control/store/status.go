@@ -17,7 +17,7 @@ type Status struct {
 	Others    int          `json:"others"`    // number of processes outside the channel
 	Converged int          `json:"converged"` // number of all processes that have converged
 	Holds     []Hold       `json:"holds"`     // current blockers of a wait
-	// Faults lists those of the Holds that stop a release until an operator acts: see [Outdated].
+	// Faults lists those of the Holds that stop a release until an operator acts: [Down] and [Outdated].
 	Faults       []Hold         `json:"faults,omitempty"`
 	Certificates []*Certificate `json:"certificates,omitempty"`
 	Unreadable   string         `json:"unreadable,omitempty"` // why the process reports could not be read

@@ -40,7 +40,8 @@ func Lift(cur *sdk.Channel) (*sdk.Channel, error) {
 
 // Zero takes the share, consumer groups and jobs from a colour at once, without a wait before the
 // publish. The share stays 0 until an operator calls [Store.Lift]. A program that detects a fault
-// may also call Zero. Repeated calls are safe.
+// may also call Zero. Repeated calls are safe. Unless forced, Zero refuses if the other colour is
+// [Down].
 //
 // An error after the publish lists the processes that do not follow. The returned document then
 // has the colour at zero.
@@ -56,6 +57,9 @@ func (s *Store) Zero(ctx context.Context, channel string, color sdk.Color, why s
 			return r.doc, r.awaitConverged(ctx)
 		}
 		next, err := ToZero(r.doc.Channel, sdk.Zero{Color: color, By: s.cfg.author, At: time.Now().UTC().Truncate(time.Second), Why: why})
+		if err == nil {
+			err = r.refuseDown(ctx, color.Other())
+		}
 		err = r.publish(ctx, next, err, "zero "+color.String())
 		switch {
 		case err == nil:

@@ -29,8 +29,16 @@ groups:
           summary: '{{ $labels.color }} of channel {{ $labels.channel }} was certified as drained, and something has started on it'
           description: Do not restart its processes.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreencertificaterevoked
+      - alert: BluegreenColorDown
+        expr: sum by (channel) (bluegreen_channel_holds{kind="down"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'A colour of channel {{ $labels.channel }} has lost all processes of {{ $value }} services'
+          description: The other colour does their work if it has a share. The release has stopped.
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreencolordown
       - alert: BluegreenProcessNotFollowing
-        expr: sum by (channel, kind) (bluegreen_channel_holds{kind!="short"}) > 0 and on (channel) bluegreen_channel_active == 1
+        expr: sum by (channel, kind) (bluegreen_channel_holds{kind!~"short|down"}) > 0 and on (channel) bluegreen_channel_active == 1
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -47,6 +47,16 @@ tests:
           - {labels: '{alertname="BluegreenReleaseAborted",channel="checkout",status="aborting"}', value: 1}
           - {labels: '{alertname="BluegreenProcessNotFollowing",channel="checkout",kind="blind"}', value: 1}
 
+  - name: the old colour dies
+    interval: 1m
+    input_series:
+      - {series: 'bluegreen_nacos_up', values: '1x30'}
+      - {series: 'bluegreen_channel_active{channel="checkout"}', values: '1x30'}
+      - {series: 'bluegreen_channel_holds{channel="checkout",kind="down"}', values: '0x9 1x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - {expr: *firing, eval_time: 20m, exp_samples: [{labels: '{alertname="BluegreenColorDown",channel="checkout"}', value: 1}]}
+
   - name: an estate with faults
     interval: 1m
     input_series:

@@ -46,3 +46,18 @@ func (w *simulation) abortWithWrongVersion() {
 	}
 	w.abort(false)
 }
+
+// killAndAbort kills all green processes. An abort must leave blue its share.
+func (w *simulation) killAndAbort() {
+	w.check.allowEmpty = true
+	for _, p := range w.living() {
+		if p.id.Color == sdk.Green {
+			p.kill()
+		}
+	}
+	w.wait(100)
+	_, err := w.store.Abort(w.ctx, channelName, sdk.Blue, false)
+	if stage := w.check.stageOf(sdk.Blue); stage != sdk.Consuming {
+		w.check.violate("I6", "blue is %s although green is dead; the abort ends with %v", stage, err)
+	}
+}

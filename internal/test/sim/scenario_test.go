@@ -41,6 +41,7 @@ var scenarios = []scenario{
 	{"abort", func(seed uint64) config { return gray(seed, func(w *simulation) { w.abort(false) }) }},
 	{"abort, hard", func(seed uint64) config { return gray(seed, func(w *simulation) { w.abort(true) }) }},
 	{"ramp, all of a colour killed", func(seed uint64) config { return gray(seed, (*simulation).rampAndKill) }},
+	{"abort, all of the old colour killed", func(seed uint64) config { return gray(seed, (*simulation).killAndAbort) }},
 	{"shares", func(seed uint64) config { return gray(seed, (*simulation).ramp) }},
 	{"two operators", func(seed uint64) config { return closing(seed, (*simulation).twoOperators) }},
 	{"swap in a hurry", func(seed uint64) config { return closing(seed, (*simulation).swap) }},

@@ -1,0 +1,32 @@
+package fleet
+
+import (
+	"fmt"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Down is the kind of blocker for a colour that is in, and has lost all processes of a service.
+const Down Kind = "down"
+
+// Down returns the services that have no process of the colour any more, but one of the other
+// colour. If neither reports, the state of both is unknown. need returns the least number of
+// processes of a colour.
+func (r *Roster) Down(ch *sdk.Channel, color sdk.Color, need func(service string, color sdk.Color) int) (blockers []Blocker) {
+	if !ch.IsActive() || !Serves(ch, color) {
+		return nil
+	}
+	own, other := r.Versions(ch, color), r.Versions(ch, color.Other())
+	for _, service := range ch.Services {
+		_, isUp := own[service]
+		_, isOtherUp := other[service]
+		wasUp := true
+		if ch.Versions != nil && ch.Versions.Of(color) != nil {
+			_, wasUp = ch.Versions.Of(color)[service]
+		}
+		if wasUp && !isUp && isOtherUp && need(service, color) > 0 {
+			blockers = append(blockers, Blocker{Down, sdk.Identity{Service: service, Color: color}, fmt.Sprintf("has no process; only %s has", color.Other())})
+		}
+	}
+	return blockers
+}

@@ -1,0 +1,47 @@
+// Package standin decides when a colour takes the consumer groups and jobs of the other colour,
+// because that one has died. Calls do the same at once, by the instances in the registry. Messages
+// and jobs wait longer: a list of members is also empty for a while after its server has restarted.
+package standin
+
+import (
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+const (
+	// After is how long work must have had no process. It is longer than the 30 s between two
+	// heartbeats of a RocketMQ client.
+	After = 45 * time.Second
+	// CheckInterval is the time between two reads of the members.
+	CheckInterval = 10 * time.Second
+)
+
+// IsAllowed reports whether the rules let a process stand in: its colour has a share, and the calls
+// of its channel fall back to the other colour too.
+func IsAllowed(rules *sdk.Rules, self sdk.Identity) bool {
+	ch := rules.ActiveChannel(self.Service)
+	return ch != nil && self.Color != sdk.Neutral && ch.Share.Of(self.Color) > 0 && ch.WhenEmpty != sdk.Fail
+}
+
+// Vacancy measures how long work has had no process. The zero Vacancy means that it has one.
+type Vacancy struct {
+	since     time.Time
+	isLasting bool
+}
+
+// Observe records a read of the members and reports whether the process must stand in. A read that
+// has failed starts the measurement again, but does not end a stand-in.
+func (v *Vacancy) Observe(now time.Time, isVacant bool, err error) bool {
+	switch {
+	case err != nil:
+		v.since = time.Time{}
+	case !isVacant:
+		*v = Vacancy{}
+	case v.since.IsZero():
+		v.since = now
+	case now.Sub(v.since) >= After:
+		v.isLasting = true
+	}
+	return v.isLasting
+}

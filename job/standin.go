@@ -1,0 +1,61 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/standin"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// reconcileStandIn opens the gate while the colour at stage full has no process for the job, and
+// closes it when one is back. It returns the delay until the next check; 0 means that only new
+// rules require one.
+func (j *Job) reconcileStandIn() (next time.Duration) {
+	rules, self := j.gate.client.Rules(), j.gate.self
+	var isVacant bool
+	var err error
+	if j.cfg.coordinator != nil && standin.IsAllowed(rules, self) && rules.StageOf(self.Service, self.Color) != sdk.Full {
+		isVacant, err = j.isVacant(rules)
+		next = standin.CheckInterval
+	}
+	standsIn := j.vacancy.Observe(time.Now(), isVacant, err)
+	if j.gate.isVacant.Swap(standsIn) != standsIn {
+		if standsIn {
+			j.log.Error("bluegreen: the other colour has no process for the job; running it here until one is back")
+		}
+		j.gate.client.Recheck()
+	}
+	return next
+}
+
+// isVacant reports whether the job has run before, and no member may run it now. A job that only
+// the new code has is not vacant: it waits for the stage full.
+func (j *Job) isVacant(rules *sdk.Rules) (bool, error) {
+	ctx, cancel := context.WithTimeout(j.ctx, askLimit)
+	defer cancel()
+	members, err := j.shared.Members(ctx, j.list)
+	switch {
+	case err != nil:
+		return false, err
+	case slices.ContainsFunc(members, serving(rules, j.gate.self.Service, "", nil)):
+		return false, nil
+	case !slices.ContainsFunc(members, func(m Member) bool { return m.ID == j.self.ID }):
+		return false, errIncompleteMembers
+	}
+	text, err := j.shared.Load(ctx, j.list)
+	if err != nil {
+		return false, err
+	}
+	a, err := ParseAgreement(text)
+	return a.coversBaseline(), err
+}
+
+var errIncompleteMembers = errors.New("the list of members lacks this process")
+
+// standsIn reports whether the process runs the job for the other colour under these rules.
+func (g *Gate) standsIn(rules *sdk.Rules) bool {
+	return g.isVacant.Load() && standin.IsAllowed(rules, g.self)
+}

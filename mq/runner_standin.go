@@ -1,0 +1,63 @@
+package mq
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/standin"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// watchVacancies makes the process join the groups that the other colour must run but has left
+// without a member, and leave them when it is back.
+func (r *Runner) watchVacancies() {
+	var vacancies [len(allColors)]standin.Vacancy
+	for pause.For(r.ctx, standin.CheckInterval) {
+		candidates := r.standInGroups()
+		for i, p := range r.all()[:len(allColors)] {
+			var isVacant bool
+			var err error
+			if candidates.Has(p.color) {
+				isVacant, err = r.isVacant(p)
+			}
+			standsIn := vacancies[i].Observe(time.Now(), isVacant, err)
+			if p.standsIn.Swap(standsIn) == standsIn {
+				continue
+			}
+			if standsIn {
+				r.log.Error("bluegreen: the other colour has no member in a consumer group; taking its messages until it is back", "group", p.name)
+			}
+			r.poke()
+		}
+	}
+}
+
+// standInGroups returns the further groups that the process would run if the other colour were out.
+func (r *Runner) standInGroups() (g Groups) {
+	rules, id := r.client.Rules(), r.client.Identity()
+	if r.isBroadcasting || !standin.IsAllowed(rules, id) {
+		return 0
+	}
+	alone := *rules.ActiveChannel(id.Service)
+	alone.Stage, alone.Entry, alone.Rings = sdk.Both(sdk.Out).With(id.Color, sdk.Full), nil, nil // gray rules would only cost time
+	rules = sdk.NewRules(rules.Origin(), sdk.Index{}, []*sdk.Channel{&alone})
+	for _, topic := range r.topics() {
+		g |= GroupsToRun(rules, r.self(), r.follower.History(), Subscription{r.group, topic})
+	}
+	return g &^ r.wanted()
+}
+
+// isVacant reports whether the group has no members except those of this process's colour.
+func (r *Runner) isVacant(p *place) (bool, error) {
+	ctx, cancel := context.WithTimeout(r.ctx, askLimit)
+	defer cancel()
+	members, strangers, err := r.driver.Members(ctx, p.name)
+	return strangers == 0 && !slices.ContainsFunc(members, func(m sdk.Caller) bool { return m.Color != r.self().Color }), err
+}
+
+// standsIn reports whether the process must run the group for the other colour.
+func (r *Runner) standsIn(p *place) bool {
+	return p.standsIn.Load() && standin.IsAllowed(r.client.Rules(), r.client.Identity()) && r.exists(p)
+}
