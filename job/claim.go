@@ -39,6 +39,10 @@ type Claim struct {
 	Host    string    `yaml:"host,omitempty"`    // host of the process, for operators
 	Beat    int64     `yaml:"beat,omitempty"`    // number of renewals since the start
 	Nonce   string    `yaml:"nonce,omitempty"`   // makes the document unique
+	// Skipped lists ranges of trigger times that never ran, as "after/before". Ahead is the newest
+	// trigger time of all while Fire is inside such a range. See [Claim.At].
+	Skipped string    `yaml:"skipped,omitempty"`
+	Ahead   time.Time `yaml:"ahead,omitempty"`
 }
 
 // ParseClaim parses the document of a shard. An empty document is the claim of a shard that has
@@ -68,6 +72,7 @@ func (c Claim) document(nonce string) (string, error) {
 func (c Claim) begun(f triggerTime, self Member, now time.Time) Claim {
 	next := Claim{
 		Token: max(c.Token+1, now.UnixMilli()), Fire: c.Fire, InLane: c.InLane, Lane: f.lane, Running: true, By: self.ID, Host: self.Host,
+		Skipped: c.Skipped, Ahead: c.Ahead,
 	}
 	return next.passed(f)
 }

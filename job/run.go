@@ -22,7 +22,7 @@ const (
 // returns the delay until the next one.
 func (j *Job) startAttempt(number int, due triggerTime) (wait time.Duration) {
 	it := j.shard(number)
-	ok, wait := it.tryAcquire(due, j.lastAgreement().Since)
+	ok, wait := it.tryAcquire(due, j.lastAgreement().Since, j.cfg.now())
 	if !ok {
 		return wait
 	}
@@ -124,6 +124,9 @@ func (j *Job) claimOnce(ctx context.Context, it *shardState, due triggerTime) (*
 	if err != nil {
 		return nil, failPause, err
 	}
+	now := j.cfg.now()
+	was = was.effective(j.lastAgreement().Since, now)
+	j.logAhead(it, was, now)
 	again := j.cfg.failover
 	if due.lane == "" && was.Running && was.By == unreadable { // these runs may already have finished, so do not repeat them
 		was.Fire, again = later(was.Fire, due.at), false
@@ -142,12 +145,16 @@ func (j *Job) claimOnce(ctx context.Context, it *shardState, due triggerTime) (*
 	case start:
 		before := was.fired(due.lane)
 		due.at = later(due.at, before)
-		c := was.begun(due, j.self, j.cfg.now())
+		c := j.recordJump(was.begun(due, j.self, now), before)
 		r := &shardRun{claim: c, nonce: rand.Text(), before: before, at: at, cause: j.cause(was, due), passed: due.at}
 		if err = j.replaceClaim(ctx, it, c, r.nonce); errors.Is(err, sdk.ErrConflict) || errors.Is(err, sdk.ErrPermanent) {
 			return nil, failPause, err
 		}
 		return r, 0, err
+	}
+	if due.lane == "" && was.IsAhead(now) { // an operator may correct the claim
+		it.markStale()
+		return nil, aheadPause, nil
 	}
 	return nil, failPause, nil
 }
@@ -174,9 +181,6 @@ func (j *Job) currentClaim(ctx context.Context, it *shardState) (Claim, time.Dur
 		}
 	}
 	c, still := it.lastClaim()
-	if a := j.lastAgreement(); a != nil {
-		c.Fire = later(c.Fire, a.Since)
-	}
 	return c, still, nil
 }
 
@@ -201,7 +205,7 @@ func (j *Job) loadClaim(ctx context.Context, it *shardState) error {
 	c, err := ParseClaim(text)
 	if err != nil {
 		was, _ := it.lastClaim()
-		c = Claim{Token: was.Token, Fire: was.Fire, InLane: was.InLane, Running: true, By: unreadable, Host: "an unknown host"}
+		c = Claim{Token: was.Token, Fire: was.Fire, InLane: was.InLane, Skipped: was.Skipped, Ahead: was.Ahead, Running: true, By: unreadable, Host: "an unknown host"}
 		if text != it.document() {
 			j.log.Error("bluegreen: a claim cannot be read; it is replaced if it stays as it is", "document", id, "error", err)
 		}

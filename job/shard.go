@@ -17,6 +17,7 @@ type shardState struct {
 	since time.Time // when this process first saw the text
 	fresh bool      // text was read or written after the last known change by another process
 	after time.Time // earliest time of the next attempt
+	ahead time.Time // future trigger time that was logged last
 
 	stop context.CancelCauseFunc // ends the active run; guarded by the job's mu
 }
@@ -72,11 +73,10 @@ func (it *shardState) document() string {
 // tryAcquire marks the shard as busy and returns true if a run for the trigger time can be attempted now.
 // Otherwise it returns the delay until the next attempt; 0 means to wait for a change. Trigger
 // times up to since count as handled.
-func (it *shardState) tryAcquire(due triggerTime, since time.Time) (ok bool, wait time.Duration) {
+func (it *shardState) tryAcquire(due triggerTime, since, now time.Time) (ok bool, wait time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
-	c := it.claim
-	c.Fire = later(c.Fire, since)
+	c := it.claim.effective(since, now)
 	if it.busy || it.fresh && !c.fired(due.lane).Before(due.at) && (!c.Running || c.Lane != due.lane) {
 		return false, 0
 	}
@@ -92,4 +92,13 @@ func (it *shardState) release(pause time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	it.busy, it.after = false, time.Now().Add(pause)
+}
+
+// isAheadLogged reports whether the future trigger time was logged, and records that it is now.
+func (it *shardState) isAheadLogged(fire time.Time) bool {
+	it.mu.Lock()
+	defer it.mu.Unlock()
+	isLogged := it.ahead.Equal(fire)
+	it.ahead = fire
+	return isLogged
 }

@@ -147,6 +147,9 @@ func (a *app) runJob(ctx context.Context, d *jobDesk, e jobEdit) error {
 	if err != nil {
 		return err
 	}
+	if why := webjob.WrongClock((*view.Job)(s)); len(why) > 0 && e.lane == "" {
+		return fmt.Errorf("%s %s: no run was requested: %s", e.service, e.job, why[0])
+	}
 	note := job.NoteOf(a.by, e.reason)
 	note.At, note.Lane = triggerTimeAfter(note.At, s), e.lane
 	if err := a.editJob(ctx, d, e, func(admin *job.Admin) error { return admin.Run(ctx, e.job, note) }, func(_, is *job.Agreement) string {

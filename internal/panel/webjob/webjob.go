@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/job"
@@ -106,8 +107,19 @@ func New(o *job.Overview, rules *sdk.Rules) *view.Job {
 	for i, it := range o.Items {
 		s.Items = append(s.Items, s.item(it, next[i]))
 	}
-	s.Nobody, s.InLane = s.blockers(), inLane(o, rules)
+	s.Nobody, s.InLane = append(s.blockers(), WrongClock((*view.Job)(s))...), inLane(o, rules)
 	return (*view.Job)(s)
+}
+
+// WrongClock returns the reason if a shard waits for a trigger time in the future.
+func WrongClock(j *view.Job) []string {
+	for _, it := range j.Items {
+		if (job.Claim{Fire: it.Fire}).IsAhead(time.Now()) {
+			return []string{fmt.Sprintf("shard %d has run for %s, which is in the future, and waits until then: check the clocks of %s and of this machine",
+				it.Item, view.Stamp(it.Fire), it.Host)}
+		}
+	}
+	return nil
 }
 
 // inLane returns the process that owns the shards of the newest run in a lane. It returns nil if
@@ -161,7 +173,7 @@ func (s *status) colors(members []job.Member, rules *sdk.Rules) {
 }
 
 func (s *status) item(it job.ItemStatus, next string) view.JobItem {
-	c := it.Claim
+	c := it.Claim.At(time.Now())
 	out := view.JobItem{Item: it.Number, Next: next, Fire: c.Fire, State: view.ItemIdle, By: c.By, Host: c.Host, Token: c.Token, Lane: c.Lane, InLane: c.InLane}
 	if c.Lane != "" {
 		out.Note = "ran in lane " + c.Lane
