@@ -37,7 +37,8 @@ func Producer(app App, p rocketmq.Producer) rocketmq.Producer {
 	return sharedOf(app).messages.Producer(p)
 }
 
-// TransactionProducer is [Producer] for messages in transactions.
+// TransactionProducer is [Producer] for messages in transactions. A drained colour does not decide
+// open transactions, see [Messages.TransactionProducer].
 func TransactionProducer(app App, p rocketmq.TransactionProducer) rocketmq.TransactionProducer {
 	return sharedOf(app).messages.TransactionProducer(p)
 }

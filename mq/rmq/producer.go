@@ -14,12 +14,6 @@ func (m *Messages) Producer(p rocketmq.Producer) rocketmq.Producer {
 	return decorate(m, p, p.RequestAsync)
 }
 
-// TransactionProducer returns p with a call of [Messages.Stamp] before each send. The message that
-// the listener receives contains the added properties, see [Messages.Receive].
-func (m *Messages) TransactionProducer(p rocketmq.TransactionProducer) rocketmq.TransactionProducer {
-	return transactional{p, m}
-}
-
 // producer is a producer that stamps messages. Callback is the type of the callback of
 // RequestAsync. The type belongs to an internal package of the client, so it can only be inferred.
 type producer[Callback any] struct {
@@ -61,14 +55,4 @@ func (p *producer[_]) Request(ctx context.Context, ttl time.Duration, msg *primi
 
 func (p *producer[Callback]) RequestAsync(ctx context.Context, ttl time.Duration, callback Callback, msg *primitive.Message) error {
 	return p.requestAsync(p.messages.Stamp(ctx, msg), ttl, callback, msg)
-}
-
-// transactional is a transaction producer that stamps messages.
-type transactional struct {
-	rocketmq.TransactionProducer
-	messages *Messages
-}
-
-func (p transactional) SendMessageInTransaction(ctx context.Context, msg *primitive.Message) (*primitive.TransactionSendResult, error) {
-	return p.TransactionProducer.SendMessageInTransaction(p.messages.Stamp(ctx, msg), msg)
 }

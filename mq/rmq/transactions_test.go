@@ -1,0 +1,90 @@
+package rmq
+
+import (
+	"reflect"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/apache/rocketmq-client-go/v2"
+	"github.com/apache/rocketmq-client-go/v2/primitive"
+	options "github.com/apache/rocketmq-client-go/v2/producer"
+
+	builtin "github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// checker is a listener that commits, and calls a function in each check.
+type checker func()
+
+func (checker) ExecuteLocalTransaction(*primitive.Message) primitive.LocalTransactionState {
+	return primitive.CommitMessageState
+}
+
+func (c checker) CheckLocalTransaction(*primitive.MessageExt) primitive.LocalTransactionState {
+	c()
+	return primitive.CommitMessageState
+}
+
+func TestDrainedColourDecidesNoTransactions(t *testing.T) {
+	t.Parallel()
+	server := builtin.RunT(t, builtin.WithTopic("orders", 1))
+	ch := &sdk.Channel{
+		APIVersion: sdk.APIVersion, Name: "shop", Revision: 1, State: sdk.Active, Services: []string{"order"},
+		Share: sdk.PerColor[int]{Green: 1}, Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
+	}
+	source, err := sdk.NewMemorySource(ch)
+	if err != nil {
+		t.Fatal(err)
+	}
+	client := sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue}, source)
+	var inCheck sdk.ChannelReport
+	plain, err := rocketmq.NewTransactionProducer(checker(func() { inCheck = client.State().Channels[0] }),
+		options.WithNameServer([]string{server.NameServerAddr()}), options.WithGroupName("order-tx"), options.WithInstanceName(t.Name()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := New(tracing.New(client)).TransactionProducer(plain)
+	if err := p.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = p.Shutdown() }()
+	listener, _ := internalsOf(plain)
+	if listener == nil {
+		t.Fatal("the fields of the client's producer have changed")
+	}
+	heartbeats := addressOf[sync.Map](fieldOf(fieldOf(fieldOf(reflect.ValueOf(plain), "producer"), "client").Elem(), "producerMap"))
+	for _, stage := range []sdk.Stage{sdk.Registered, sdk.Out, sdk.Full} {
+		ch.Revision, ch.Stage.Blue = ch.Revision+1, stage
+		document, err := ch.Document()
+		if err != nil {
+			t.Fatal(err)
+		}
+		source.Put(sdk.ChannelDataID("shop"), document)
+		client.WaitFor(t.Context(), "shop", ch.Revision)
+		awaitGroup := func() {
+			eventually.True(t, "only a working colour is in the producer group", func() bool {
+				_, isMember := heartbeats.Load("order-tx")
+				return isMember == (stage == sdk.Full)
+			})
+		}
+		awaitGroup()
+		if _, err := p.SendMessageInTransaction(t.Context(), primitive.NewMessage("orders", []byte("x"))); err != nil {
+			t.Errorf("%s: send: %v", stage, err)
+		}
+		awaitGroup()
+		want := primitive.UnknowState
+		if stage == sdk.Full {
+			want = primitive.CommitMessageState
+		}
+		if got := (*listener).CheckLocalTransaction(&primitive.MessageExt{}); got != want {
+			t.Errorf("%s: got state %d, want %d", stage, got, want)
+		}
+	}
+	if inCheck.InFlight.Blue != 1 || !slices.Equal(inCheck.Tasks, []string{"transaction check order-tx"}) {
+		t.Errorf("got %+v during the check, want it in flight with its name", inCheck)
+	}
+}
