@@ -211,6 +211,6 @@ func (a *app) withStore(ctx context.Context, f func(s *store.Store, c *Connectio
 		return errors.Join(a.rehearse(c, opts, f), c.close())
 	}
 	opts = append(opts, store.WithAuthor(a.by), store.WithNote(a.note), store.WithObserver(a.progress), store.WithProgress(a.progressEvery))
-	opts = append(opts, a.hooks.option(a.streams.Err)...)
+	opts = append(append(opts, a.hooks.option(a.streams.Err)...), plainConsumersOption()...)
 	return a.hooks.result(errors.Join(f(store.New(c.Backend, opts...), c), c.close()))
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/spf13/pflag"
 
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
@@ -86,4 +88,25 @@ func (f *brokerFlags) open(nameServers []string, user primitive.Credentials) (ha
 		return nil, nil, err
 	}
 	return a, a.Close, nil
+}
+
+// plainConsumersOption makes certificates ask the brokers for consumers without the SDK, if the
+// environment names RocketMQ.
+func plainConsumersOption() []store.Option {
+	if env("BLUE_GREEN_ROCKETMQ_NAMESRV", env("NAMESRV_ADDR", "")) == "" {
+		return nil
+	}
+	return []store.Option{store.WithPlainConsumers(listPlainConsumers)}
+}
+
+// listPlainConsumers calls [rmq.Admin.PlainConsumers] for the RocketMQ that the environment names.
+func listPlainConsumers(ctx context.Context) (map[string][]string, error) {
+	var f brokerFlags
+	f.define(pflag.NewFlagSet("", pflag.ContinueOnError)) // sets the defaults
+	admin, err := rmq.OpenAdmin(rmq.AdminConfig{NameServers: []string{f.names}, Credentials: f.credentials(), Namespace: f.namespace})
+	if err != nil {
+		return nil, err
+	}
+	defer admin.Close()
+	return admin.PlainConsumers(ctx)
 }

@@ -70,6 +70,10 @@ func writeCertificate(out io.Writer, c *store.Certificate, roster bool) {
 		for _, h := range c.Revoked.Why {
 			fmt.Fprintln(out, " ", h)
 		}
+	} else {
+		for _, text := range c.Uncovered {
+			fmt.Fprintln(out, "  not covered:", text)
+		}
 	}
 	if !roster {
 		return

@@ -31,6 +31,9 @@ type Certificate struct {
 	Quiet    string    `json:"quiet"` // how long no work has started
 	// Forced lists the waits that the operator has forced to end.
 	Forced []string `json:"forced,omitempty"`
+	// Uncovered describes work that may still run on the hosts of the colour, because no process
+	// reports it.
+	Uncovered []string `json:"uncovered,omitempty"`
 	// Dead lists the processes that were declared dead, each with the author of the declaration.
 	Dead   []Death    `json:"dead,omitempty"`
 	Roster []Evidence `json:"roster"`

@@ -37,6 +37,7 @@ func (r *operation) certify(ctx context.Context, color sdk.Color) (*Certificate,
 	if err := r.awaitConverged(ctx); err != nil {
 		return nil, err
 	}
+	r.uncoveredWork = r.uncovered(ctx, color) // before the last round of reports, because brokers may be slow
 	if drained, err := r.quietSinceZero(ctx, color, out); err != nil {
 		return nil, err
 	} else if drained {
@@ -136,7 +137,7 @@ func (r *operation) issueCertificate(ctx context.Context, color sdk.Color, out i
 	c := &Certificate{
 		Channel: r.doc.Name, Color: color, Out: out, Revision: r.doc.Revision, Hash: r.doc.Hash,
 		At: time.Now().UTC().Truncate(time.Millisecond), By: r.cfg.author, Quiet: quiet.Round(100 * time.Millisecond).String(), Forced: r.forcedWaits,
-		Drained: len(r.forcedWaits) == 0,
+		Drained: len(r.forcedWaits) == 0, Uncovered: r.uncoveredWork,
 	}
 	own := fleet.OfColor(r.doc.Channel, color)
 	r.roster.With(func(ro *roster.Roster) {

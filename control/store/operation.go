@@ -16,8 +16,10 @@ type operation struct {
 	*Store
 	doc               Doc
 	roster            *roster.Roster
-	forcedWaits       []string // waits that ended by force
-	unusedServices    []string // services that need no process in this operation
+	forcedWaits       []string                      // waits that ended by force
+	unusedServices    []string                      // services that need no process in this operation
+	registeredHosts   sdk.PerColor[map[string]bool] // see rememberHost
+	uncoveredWork     []string                      // for the certificate
 	documentCheckedAt time.Time
 	firstRound        *zeroRound                    // nil: no valid first zero round
 	zeroAt            time.Time                     // when the second zero round ended; the zero value: it has not

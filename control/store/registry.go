@@ -56,6 +56,7 @@ func (r *operation) readRegistry(ctx context.Context) error {
 			if err != nil {
 				host = i.Address
 			}
+			r.rememberHost(i.Color, host)
 			if key := svc + "/" + i.Color.String(); !slices.Contains(hosts[key], host) {
 				hosts[key] = append(hosts[key], host)
 			}

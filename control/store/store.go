@@ -54,6 +54,7 @@ type config struct {
 	fence              int64
 	observers          []func(Event)
 	hooks              []hook
+	plainConsumers     func(ctx context.Context) (map[string][]string, error)
 	registry           func(ctx context.Context, services []string) (map[string][]Instance, error)
 	alive              map[string]map[string]bool
 	inventory          *inventorySource

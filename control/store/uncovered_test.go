@@ -1,0 +1,56 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func TestCertificateSaysWhatItDoesNotCover(t *testing.T) {
+	brokers := func(err error, ids ...string) Option {
+		return WithPlainConsumers(func(context.Context) (map[string][]string, error) { return map[string][]string{"books": ids}, err })
+	}
+	for _, tt := range []struct {
+		name      string
+		isGuarded bool
+		options   []Option
+		want      []string // a part of each line
+	}{
+		{"no brokers", false, nil, []string{"no broker was asked"}},
+		{"on other hosts", false, []Option{brokers(nil, "h-order-green-2@1", "h-gateway-neutral-5@1", "@1")}, nil},
+		{"on a host of the colour", false, []Option{brokers(nil, "h-order-blue-1@77")}, []string{"consumer h-order-blue-1@77 of group books"}},
+		{"a broker is down", false, []Option{brokers(errors.New("refused"), "h-order-blue-1@77")}, []string{"@77", "could not be asked: refused"}},
+		{"in an external instance", true, []Option{brokers(nil, "10.0.0.1@9", "10.0.0.2@9")}, []string{"external instances of order", "consumer 10.0.0.1@9"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				if tt.isGuarded {
+					w.start("order", sdk.Blue, sdk.Guarded)
+				}
+				w.active()
+				registry := WithRegistry(func(context.Context, []string) (map[string][]Instance, error) {
+					all := []Instance{{"10.0.0.2:20880", sdk.Green}}
+					if w.doc().Stage.Blue != sdk.Out {
+						all = append(all, Instance{"10.0.0.1:20880", sdk.Blue})
+					}
+					return map[string][]Instance{"order": all}, nil
+				})
+				if _, err := w.store.With(append(tt.options, registry)...).Close(w.ctx, "checkout", sdk.Blue); err != nil {
+					t.Fatal(err)
+				}
+				c, err := w.store.Certificate(w.ctx, "checkout", sdk.Blue)
+				if err != nil || len(c.Uncovered) != len(tt.want) {
+					t.Fatalf("got %+v, %v, want %q as not covered", c, err, tt.want)
+				}
+				for i, want := range tt.want {
+					if !strings.Contains(c.Uncovered[i], want) {
+						t.Errorf("got %q, want %q in it", c.Uncovered[i], want)
+					}
+				}
+			})
+		})
+	}
+}
