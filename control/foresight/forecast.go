@@ -26,6 +26,9 @@ type Estate struct {
 	Neutral map[string]int
 	// Traffic is the number of requests per second, by service of the channel; nil: unknown.
 	Traffic map[string]float64
+	// HasGroups means that a service of the channel has consumers, and that there has been a migration
+	// to consumer groups for each colour.
+	HasGroups bool
 	// Now is the time at which the release would begin; zero: time windows are not checked.
 	Now time.Time
 }

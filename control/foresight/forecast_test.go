@@ -169,6 +169,7 @@ func TestRisks(t *testing.T) {
 		{"rounded weights", "[1, 50]", "[0.1, 50]", Estate{}, `0.99% in place of 0.1% at step "share blue=1 green=999"`},
 		{"many steps", "[1, 50]", "[1, 2, 3, 4, 5, 6, 7, 8, 9]", Estate{}, "13 changes of weights"},
 		{"services", "", "caps: {services: 1}\n", Estate{Channel: ch}, "caps.services: the channel has 2 services, at most 1"},
+		{"backlog", "", "", Estate{Channel: ch, HasGroups: true}, "blue gets the whole backlog"},
 		{"active", "", "", Estate{Channel: busy}, "channel: a release runs in it"},
 		{"strange replicas", "", "replicas: {ordre: 2}\n", Estate{Channel: ch}, "replicas.ordre: service ordre is not in the channel (order, payment)"},
 		{"declared replicas", "", "replicas: {order/blue: 9}\n", Estate{Channel: ch, Processes: even}, "2 green processes of order serve what 11 serve now"},

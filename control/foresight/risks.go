@@ -37,6 +37,9 @@ func channelRisks(p *plan.Plan, e Estate) []Risk {
 	if ch.IsActive() {
 		found = append(found, Risk{"channel", "a release runs in it: apply refuses until it is over", ""})
 	}
+	if e.HasGroups {
+		found = append(found, Risk{"ramp", fmt.Sprintf("with its first share, however small, %s gets the whole backlog of its consumer groups", p.First), "if bluegreen mq status shows one, pause before the ramp until the old code has worked it off"})
+	}
 	for _, service := range p.Deploy.Services {
 		if !ch.Has(service) {
 			found = append(found, Risk{"deploy.services", fmt.Sprintf("%s is not in the channel (%s): apply refuses", service, strings.Join(ch.Services, ", ")), ""})

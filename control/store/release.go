@@ -95,6 +95,7 @@ func (s *Store) OpenDeployed(ctx context.Context, channel string, color sdk.Colo
 		if err := r.awaitOpenable(ctx, color, d); err != nil {
 			return r.doc, err
 		}
+		r.warnOfBacklog(color)
 		next, err := Register(r.doc.Channel, color)
 		if err == nil && !d.IsUnchanged {
 			r.recordVersions(next, color)
@@ -107,8 +108,8 @@ func (s *Store) OpenDeployed(ctx context.Context, channel string, color sdk.Colo
 }
 
 // Share sets the traffic weights of the colours for new requests. Before a colour gets its first
-// share, Share waits until all processes have converged. After the publish it always waits for
-// this.
+// share, Share waits until all processes have converged and the colour's consumers have joined their
+// groups. After the publish it always waits until all processes have converged.
 func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[int]) (Doc, error) {
 	r, err := s.beginOperation(ctx, channel)
 	if err != nil {
@@ -128,13 +129,8 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 	if err := r.awaitNoFaults(ctx, share); err != nil {
 		return r.doc, err
 	}
-	for _, c := range sdk.Colors {
-		if r.doc.Share.Of(c) == 0 && share.Of(c) > 0 {
-			if err := r.awaitConverged(ctx); err != nil {
-				return r.doc, err
-			}
-			break
-		}
+	if err := r.prepareFirstShare(ctx, next); err != nil {
+		return r.doc, err
 	}
 	if err := r.publish(ctx, next, nil, fmt.Sprintf("share %d:%d", share.Blue, share.Green)); err != nil {
 		return r.doc, err

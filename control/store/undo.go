@@ -101,6 +101,9 @@ func (s *Store) Undo(ctx context.Context, channel string, revision int64) (Doc, 
 		if err := r.awaitConverged(ctx); err != nil {
 			return r.doc, err
 		}
+		if err := r.prepareFirstShare(ctx, next); err != nil {
+			return r.doc, err
+		}
 	}
 	if err := r.publish(ctx, next, nil, fmt.Sprintf("undo to revision %d", to)); err != nil {
 		return r.doc, err

@@ -33,6 +33,7 @@ func PreviewData(ctx context.Context, s *store.Store, channel string) (foresight
 		id := reports[i].Identity
 		if doc.Has(id.Service) && id.Lane == "" {
 			e.Traffic[id.Service] += reports[i].Traffic
+			e.HasGroups = e.HasGroups || reports[i].Messages.Epoch > 0 && len(reports[i].Messages.Consumers) > 0
 		}
 		switch n := e.Processes[id.Service]; {
 		case !doc.Has(id.Service) || id.Lane != "":

@@ -3,6 +3,8 @@ package sim
 import (
 	"context"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -60,4 +62,43 @@ func (w *simulation) killAndAbort() {
 	if stage := w.check.stageOf(sdk.Blue); stage != sdk.Consuming {
 		w.check.violate("I6", "blue is %s although green is dead; the abort ends with %v", stage, err)
 	}
+}
+
+// slowConsumer is a consumer of a blue process. It joins its group some time after the rules ask for it.
+type slowConsumer struct {
+	p                    *process
+	isJoining, hasJoined atomic.Bool
+}
+
+// Behind implements sdk.Part.
+func (c *slowConsumer) Behind(ch *sdk.Channel) []string {
+	if ch.StageOf(sdk.Blue) < sdk.Consuming || c.hasJoined.Load() {
+		return nil
+	}
+	if !c.isJoining.Swap(true) {
+		time.AfterFunc(c.p.delay("join", 200), func() {
+			c.hasJoined.Store(true)
+			c.p.client.Recheck()
+		})
+	}
+	return []string{"mq: not joined"}
+}
+
+// openWithConsumers opens blue. It must not get a share before all its consumers have joined, because
+// green would handle the messages of its requests.
+func (w *simulation) openWithConsumers() {
+	var consumers []*slowConsumer
+	for _, p := range w.find("B-blue") {
+		c := &slowConsumer{p: p}
+		consumers = append(consumers, c)
+		p.client.AddPart(sdk.KindMQ, c)
+	}
+	w.store = w.store.With(store.WithObserver(func(e store.Event) {
+		for _, c := range consumers {
+			if p, ok := e.(store.Published); ok && p.Share.Blue > 0 && !c.hasJoined.Load() {
+				w.check.violate("I1", "blue has a share at revision %d, but %s has not joined its group", p.Revision, c.p.id.Boot)
+			}
+		}
+	}))
+	w.open()
 }

@@ -23,6 +23,7 @@ var scenarios = []scenario{
 	{"open", func(seed uint64) config { return opening(seed, (*simulation).open) }},
 	{"open, a process restarts", func(seed uint64) config { return opening(seed, withRestart((*simulation).open)) }},
 	{"open, a process joins with an old file", func(seed uint64) config { return opening(seed, withJoin((*simulation).open)) }},
+	{"open, consumers join slowly", func(seed uint64) config { return opening(seed, (*simulation).openWithConsumers) }},
 	{"open, C-blue starts late", late},
 	{"close", func(seed uint64) config { return closing(seed, (*simulation).close) }},
 	{"release, all callers report", reporting((*simulation).closeAfterActivation)},
