@@ -212,5 +212,7 @@ func (a *app) withStore(ctx context.Context, f func(s *store.Store, c *Connectio
 	}
 	opts = append(opts, store.WithAuthor(a.by), store.WithNote(a.note), store.WithObserver(a.progress), store.WithProgress(a.progressEvery))
 	opts = append(append(opts, a.hooks.option(a.streams.Err)...), plainConsumersOption()...)
-	return a.hooks.result(errors.Join(f(store.New(c.Backend, opts...), c), c.close()))
+	s := store.New(c.Backend, opts...)
+	a.hooks.store = s
+	return errors.Join(a.hooks.result(ctx, s, f(s, c)), c.close())
 }

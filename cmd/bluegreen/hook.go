@@ -9,24 +9,27 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/shell"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// errHook ends a command that has done its work although --on-publish failed.
-var errHook = errors.New("done, but --on-publish failed; `bluegreen hook` runs it again")
+// errHook ends a command that has done its work although the proxy may not follow.
+var errHook = errors.New("done, with an error at the proxy")
 
 // hookFlags configures the user's own commands that this command runs.
 type hookFlags struct {
 	onPublish string
 	limit     time.Duration
-	failed    int32 // number of failed runs of onPublish; atomic
+	failed    int32        // number of failed runs of onPublish; atomic
+	store     *store.Store // of the present connection; nil in a dry run
+	unhooked  *sync.Map    // the channels that were published without onPublish
 }
 
 func (h *hookFlags) flags(cmd *cobra.Command) {
@@ -35,25 +38,41 @@ func (h *hookFlags) flags(cmd *cobra.Command) {
 	f.DurationVar(&h.limit, "hook-timeout", 30*time.Second, "time limit of each command of --on-publish and --replicas-hook")
 }
 
-// option returns the store option that runs the command of --on-publish.
+// option returns the store options that run the command of --on-publish, or that note the published
+// channels if there is no such command.
 func (h *hookFlags) option(out io.Writer) []store.Option {
-	if h.onPublish == "" {
-		return nil
+	unhooked := &sync.Map{}
+	if h.unhooked = unhooked; h.onPublish == "" {
+		return []store.Option{store.WithObserver(func(e store.Event) {
+			if p, ok := e.(store.Published); ok {
+				unhooked.Store(p.Channel, true)
+			}
+		})}
 	}
 	return []store.Option{store.WithHook(h.limit, func(ctx context.Context, p store.Published) error {
 		err := h.publish(ctx, out, p)
-		if err != nil {
+		if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
 			atomic.AddInt32(&h.failed, 1)
 		}
 		return err
 	})}
 }
 
-// result returns err. If err is nil and a hook has failed, it returns errHook.
-func (h *hookFlags) result(err error) error {
-	if err == nil && atomic.LoadInt32(&h.failed) > 0 {
-		return errHook
+// result returns err. If err is nil, it returns errHook if a hook has failed, or if a proxy does not
+// follow a channel that the command has published.
+func (h *hookFlags) result(ctx context.Context, s *store.Store, err error) error {
+	if err != nil {
+		return err
 	}
+	if atomic.LoadInt32(&h.failed) > 0 {
+		return fmt.Errorf("%w: --on-publish failed; `bluegreen hook` runs it again", errHook)
+	}
+	h.unhooked.Range(func(channel, _ any) bool {
+		if behind := s.CheckHooks(ctx, channel.(string)); errors.Is(behind, store.ErrHookBehind) {
+			err = fmt.Errorf("%w: channel %s: %w", errHook, channel, behind)
+		}
+		return err == nil
+	})
 	return err
 }
 
@@ -134,31 +153,73 @@ follow the traffic split, such as a proxy at the edge. It gets these variables
 and the same values as one JSON object on standard input. The command must set the given
 split, regardless of the previous one. If it fails or takes longer than --hook-timeout, the
 operation continues, because processes already follow the rules, and ends with exit code 8.
-Use "bluegreen hook" to run it again.`
+Use "bluegreen hook" to run it again.
+
+With --watch, and in apply and run, the command also follows the publishes of other operators
+and of the panel. Nacos records the last split that it has set. A command without --on-publish
+then waits up to 10 s for the proxy, and ends with exit code 8 if it does not follow.`
 
 func (a *app) hookCommand() *cobra.Command {
-	return &cobra.Command{
+	var watch, forget bool
+	cmd := &cobra.Command{
 		Use: "hook CHANNEL", Short: "Run the command of --on-publish for a channel's present rules", Long: hookHelp,
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if a.hooks.onPublish == "" {
+			switch {
+			case watch && forget:
+				return usagef("%s: want --watch or --forget, not both", cmd.CommandPath())
+			case a.hooks.onPublish == "" && !forget:
 				return usagef("%s: --on-publish is missing", cmd.CommandPath())
 			}
 			return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
-				doc, err := s.Document(cmd.Context(), args[0])
+				if forget {
+					return a.confirm(map[string]any{"channel": args[0]}, s.ForgetHooks(cmd.Context(), args[0]))
+				}
+				doc, err := s.SyncHooks(cmd.Context(), args[0])
 				if err != nil {
 					return err
 				}
-				ctx, cancel := context.WithTimeout(cmd.Context(), a.hooks.limit)
-				defer cancel()
-				result := map[string]any{"channel": doc.Name, "revision": doc.Revision}
-				return a.confirm(result, a.hooks.publish(ctx, a.streams.Err, published(doc.Channel)))
+				if watch {
+					a.pulse.stop()
+					a.followHooks(cmd.Context(), s, args[0])
+					return nil
+				}
+				return a.confirm(map[string]any{"channel": doc.Name, "revision": doc.Revision}, nil)
 			})
 		},
 	}
+	cmd.Flags().BoolVar(&watch, "watch", false, "keep running, and run the command after each change, whoever publishes it")
+	cmd.Flags().BoolVar(&forget, "forget", false, "record that no proxy follows the channel any more")
+	return cmd
 }
 
-// published returns the event of a past publish.
-func published(ch *sdk.Channel) store.Published {
-	return store.Published{Channel: ch.Name, Revision: ch.Revision, Step: "hook", State: ch.State, Share: ch.Share, Stage: ch.Stage}
+// Pauses of followHooks: between two reads of the channel, and after an error.
+const (
+	hookPoll  = time.Second
+	hookRetry = 5 * time.Second
+)
+
+// followHooks runs the command of --on-publish after each change of the channel, until ctx ends.
+func (a *app) followHooks(ctx context.Context, s *store.Store, channel string) {
+	for wait := hookPoll; pause.For(ctx, wait); {
+		wait = hookPoll
+		if _, err := s.SyncHooks(ctx, channel); err != nil && ctx.Err() == nil {
+			fmt.Fprintf(a.streams.Err, "%s: the proxy may not follow the share; trying again: %v\n", channel, err)
+			wait = hookRetry
+		}
+	}
+}
+
+// followDuringRelease follows the publishes of other operators until stop is called, if the command
+// has --on-publish.
+func (a *app) followDuringRelease(ctx context.Context, channel string) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var following sync.WaitGroup
+	if s := a.hooks.store; s != nil && a.hooks.onPublish != "" {
+		following.Go(func() { a.followHooks(ctx, s, channel) })
+	}
+	return func() {
+		cancel()
+		following.Wait()
+	}
 }

@@ -86,7 +86,9 @@ func (a *app) runRelease(ctx context.Context, r *run.Runner, channel string) err
 	if a.steps != nil {
 		a.steps.channel = channel
 	}
+	stopFollowing := a.followDuringRelease(ctx, channel)
 	rec, err := r.Run(ctx, channel)
+	stopFollowing()
 	a.pulse.stop()
 	if err != nil {
 		return err

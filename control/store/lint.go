@@ -94,7 +94,7 @@ func (s *Store) Lint(ctx context.Context) ([]Finding, error) {
 		if err != nil {
 			return nil, err
 		}
-		findings = append(findings, found...)
+		findings = slices.Concat(findings, found, s.lintHooks(ctx, docs[name].Channel))
 	}
 	return append(findings, lintProblems(reports)...), nil
 }

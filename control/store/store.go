@@ -31,6 +31,8 @@ type shared struct {
 	goodbyes  roster.Goodbyes
 	mu        sync.Mutex // guards rosters
 	rosters   map[string]*roster.Roster
+	hooking   sync.Mutex           // held while hooks run; guards hooked
+	hooked    map[string]Published // by channel: the last publish for which all hooks have succeeded
 }
 
 type config struct {
@@ -180,7 +182,7 @@ func WithDecidedOn(revision int64) Option {
 
 // New returns a store over a backend.
 func New(backend Backend, opts ...Option) *Store {
-	s := &Store{backend: backend, shared: &shared{rosters: map[string]*roster.Roster{}}, cfg: config{
+	s := &Store{backend: backend, shared: &shared{rosters: map[string]*roster.Roster{}, hooked: map[string]Published{}}, cfg: config{
 		author: DefaultAuthor(), poll: 500 * time.Millisecond, quiet: DefaultQuiet,
 		abort: DefaultAbortLimit, timeout: DefaultTimeout, retryFor: 30 * time.Second,
 	}}

@@ -13,6 +13,11 @@ blue=$BLUE_GREEN_SHARE_BLUE green=$BLUE_GREEN_SHARE_GREEN
 if [ "$BLUE_GREEN_STATE" != active ]; then
 	blue=1 green=1 # no release: both alike
 fi
+# ingress-nginx ignores a total of 100 or less. A colour with a share gets at least 1 of the total.
+total=10000
+weight=$(((blue * total + (blue + green) / 2) / (blue + green)))
+if [ "$blue" -gt 0 ] && [ "$weight" -eq 0 ]; then weight=1; fi
+if [ "$green" -gt 0 ] && [ "$weight" -eq "$total" ]; then weight=$((total - 1)); fi
 prefix=nginx.ingress.kubernetes.io
 exec kubectl annotate ingress "$ingress" "$@" --overwrite \
-	"$prefix/canary-weight=$blue" "$prefix/canary-weight-total=$((blue + green))"
+	"$prefix/canary-weight=$weight" "$prefix/canary-weight-total=$total"

@@ -39,8 +39,8 @@ metadata:
   name: web-blue
   annotations:
     nginx.ingress.kubernetes.io/canary: "true"
-    nginx.ingress.kubernetes.io/canary-weight: "1"
-    nginx.ingress.kubernetes.io/canary-weight-total: "2"
+    nginx.ingress.kubernetes.io/canary-weight: "5000"
+    nginx.ingress.kubernetes.io/canary-weight-total: "10000"
 spec:
   ingressClassName: nginx
   rules:

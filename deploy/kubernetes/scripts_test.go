@@ -166,11 +166,17 @@ func TestNginxRefuses(t *testing.T) {
 	}
 }
 
+// ingress-nginx uses the total only if it is above 100.
 func TestIngress(t *testing.T) {
-	called, err := run(t, published("active", "1", "3"), "kubectl", "0", "../edge/ingress.sh", "checkout", "web-blue", "-n", "shop")
-	want := "<annotate><ingress><web-blue><-n><shop><--overwrite><nginx.ingress.kubernetes.io/canary-weight=1><nginx.ingress.kubernetes.io/canary-weight-total=4>\n"
-	if err != nil || called != want {
-		t.Errorf("kubectl was called with %s, %v; want %s", called, err, want)
+	for _, tt := range []struct{ state, blue, green, weight string }{
+		{"active", "1", "3", "2500"}, {"active", "1", "0", "10000"}, {"active", "0", "1", "0"}, {"idle", "1", "9", "5000"},
+		{"active", "1", "99999", "1"}, {"active", "99999", "1", "9999"},
+	} {
+		called, err := run(t, published(tt.state, tt.blue, tt.green), "kubectl", "0", "../edge/ingress.sh", "checkout", "web-blue", "-n", "shop")
+		want := "<annotate><ingress><web-blue><-n><shop><--overwrite><nginx.ingress.kubernetes.io/canary-weight=" + tt.weight + "><nginx.ingress.kubernetes.io/canary-weight-total=10000>\n"
+		if err != nil || called != want {
+			t.Errorf("kubectl was called with %s, %v; want %s", called, err, want)
+		}
 	}
 }
 
