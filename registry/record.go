@@ -21,6 +21,7 @@ const (
 	KeyLane    = "bg.lane"
 	KeyVersion = "bg.version"
 	KeyProto   = "bg.proto" // version of these keys
+	KeyMark    = "bg.mark"  // the dubbo-go provider can tell callers with the SDK from others
 
 	keyWeight = "weight" // Dubbo's key
 )
@@ -118,6 +119,9 @@ func apply(p *vo.RegisterInstanceParam, id sdk.Identity, want State) {
 	meta[KeyProto] = Proto
 	if id.Version != "" {
 		meta[KeyVersion] = id.Version
+	}
+	if size(meta) > metadataLimit {
+		delete(meta, KeyMark)
 	}
 	for _, optional := range []string{KeyVersion, KeyProto} {
 		if size(meta) > metadataLimit && size(p.Metadata) <= metadataLimit {

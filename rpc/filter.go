@@ -51,6 +51,12 @@ func (f *clientFilter) Invoke(ctx context.Context, invoker base.Invoker, inv bas
 	return f.attempt(ctx, c, invoker, inv)
 }
 
+// A caller appends directMark to the decisions only for an instance with [registry.KeyMark].
+// That instance removes the mark. So a process without the SDK never gets a mark that it could pass
+// on, and the mark proves that the caller has the SDK. [tracing.TargetKey] would do the same, but a
+// second attachment costs ten allocations in each call.
+const directMark = "!"
+
 // write puts the decisions into the attachments unless they are already there. The router has
 // usually written them before. This matters for parallel attempts (forking): they share the
 // invocation, and dubbo-go reads its attachments without a lock.
@@ -59,13 +65,16 @@ func write(tracer *tracing.Tracer, trail *tracing.Trail, url *common.URL, inv ba
 	if text == "" {
 		return
 	}
-	if to := peerOf(url).target(url); to != nil && inv.GetAttachmentInterface(tracing.TargetKey) != to {
-		inv.SetAttachment(tracing.TargetKey, to)
-	}
-	if is, plain := inv.GetAttachmentInterface(tracing.Key).(string); plain && is == text {
+	isMarked := url != nil && url.GetParam(registry.KeyMark, "") != ""
+	is, _ := inv.GetAttachmentInterface(tracing.Key).(string)
+	switch is, hasMark := strings.CutSuffix(is, directMark); {
+	case is == text && hasMark == isMarked:
 		return
+	case isMarked:
+		inv.SetAttachment(tracing.Key, text+directMark)
+	default:
+		inv.SetAttachment(tracing.Key, trail.TextValue())
 	}
-	inv.SetAttachment(tracing.Key, trail.TextValue())
 	if header := tracer.Client().Rules().LaneHeader(); header != "" && trail.Lane() != "" {
 		inv.SetAttachment(header, trail.Lane())
 	}
@@ -199,7 +208,7 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 		ctx = tracing.ContextWithAttributes(ctx, attachments(inv))
 	}
 	var trail *tracing.Trail
-	if found && isTarget(invoker.GetURL(), inv) {
+	if text, isDirect := strings.CutSuffix(text, directMark); isDirect {
 		ctx, trail = f.tracer.ReceiveDirect(ctx, text)
 	} else {
 		ctx, trail = f.tracer.Receive(ctx, text, found)
@@ -218,12 +227,6 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 	res := invoker.Invoke(ctx, inv)
 	hasFailed = res != nil && res.Error() != nil
 	return res
-}
-
-// isTarget reports whether the caller has named the interface of the URL as its target.
-func isTarget(url *common.URL, inv base.Invocation) bool {
-	to, found := inv.GetAttachment(tracing.TargetKey)
-	return found && url != nil && to == url.Service()
 }
 
 // attachments returns the text attachments of a call as attributes. triple sends their names in

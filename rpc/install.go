@@ -173,7 +173,7 @@ func (in *Installed) extend() {
 	common.SetCompareURLEqualFunc(workaround.EqualButWeight(common.GetCompareURLEqualFunc()))
 	// By application, callers get only the parameters in IncludeKeys, and not the metadata of the
 	// instance. By interface, they get the metadata.
-	for _, key := range []string{registry.KeyService, registry.KeyColor, registry.KeyLane, registry.KeyVersion, registry.KeyProto} {
+	for _, key := range []string{registry.KeyService, registry.KeyColor, registry.KeyLane, registry.KeyVersion, registry.KeyProto, registry.KeyMark} {
 		info.IncludeKeys.Add(key)
 	}
 	if id := in.tracer.Client().Identity(); id.Color != sdk.Neutral || id.Lane != "" {
@@ -220,6 +220,7 @@ func (in *Installed) PostProcessServiceConfig(url *common.URL) {
 	url.SetParam(constant.ServiceFilterKey, join(url.GetParam(constant.ServiceFilterKey, ""), providerFilterName))
 	url.SetParam(registry.KeyService, id.Service)
 	url.SetParam(registry.KeyProto, registry.Proto)
+	url.SetParam(registry.KeyMark, "1")
 	if id.Version != "" {
 		url.SetParam(registry.KeyVersion, id.Version)
 	}

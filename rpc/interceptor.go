@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"strings"
 
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
@@ -57,7 +58,7 @@ func (i *interceptor) begin(ctx context.Context, inv base.Invocation) (context.C
 		return ctx, trail
 	}
 	if text, ok := inv.GetAttachment(tracing.Key); ok {
-		return i.tracer.ReceiveDirect(ctx, text)
+		return i.tracer.ReceiveDirect(ctx, strings.TrimSuffix(text, directMark))
 	}
 	return i.tracer.Start(ctx, nil)
 }

@@ -271,3 +271,24 @@ func TestFilterRunsTheNextOne(t *testing.T) {
 		}
 	}
 }
+
+// An older provider could not read the mark, and one without the SDK could pass it on.
+func TestOnlyProvidersThatReadTheMarkGetIt(t *testing.T) {
+	p := newPath(t, sdk.Identity{Service: "gateway"}, checkout(sdk.UseOther))
+	p.instances[0].GetURL().SetParam(registry.KeyMark, "1")
+	const text = "#1~checkout:b:7"
+	var got []string
+	p.cluster.do = func(ctx context.Context, inv base.Invocation) (res result.Result) {
+		for _, x := range p.router.Route(p.instances, nil, inv) { // as a retry
+			res = p.filter.Invoke(ctx, x, inv)
+			got = append(got, p.last)
+		}
+		return res
+	}
+	inv := newInvocation()
+	inv.SetAttachment(tracing.Key, text+directMark) // copied from a request
+	p.interceptor.Invoke(t.Context(), p.cluster, inv)
+	if len(got) != 2 || got[0] != text+directMark || got[1] != text {
+		t.Errorf("got %q, want the text with the mark, then without it", got)
+	}
+}

@@ -17,7 +17,6 @@ import (
 // lives as long as the URL.
 type peer struct {
 	load  balance.Load
-	iface atomic.Value // string; see target
 	brief atomic.Pointer[common.URL]
 	next  atomic.Pointer[briefInvoker] // the most recent invokers: next for requests, back for responses
 	back  atomic.Pointer[briefInvoker]
@@ -47,18 +46,6 @@ func peerOf(url *common.URL) *peer {
 	p := &peer{}
 	url.SetAttribute(peerAttribute, p)
 	return p
-}
-
-// target returns the value of the attachment [tracing.TargetKey] for the instance. It allocates the
-// value only once. The result is nil for a nil peer.
-func (p *peer) target(url *common.URL) any {
-	if p == nil {
-		return nil
-	}
-	if p.iface.Load() == nil {
-		p.iface.Store(url.Service())
-	}
-	return p.iface.Load()
 }
 
 // shorten returns the brief URL. It returns the same pointer in every call.

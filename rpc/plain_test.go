@@ -39,10 +39,11 @@ func TestPlainProviderBehindTheChannel(t *testing.T) {
 // A provider tells a caller with the SDK from one that only passes the decisions on.
 func TestProviderDetectsCallersWithoutTheSDK(t *testing.T) {
 	t.Parallel()
-	for _, iface := range []string{"x.order", "d.order"} {
-		t.Run(iface, func(t *testing.T) {
+	for _, tt := range [][2]string{{"x.order", dubbotest.Interface}, {"d.order", dubbotest.Interface}, {"x.order", dubbotest.Application}} {
+		t.Run(tt[0]+" by "+tt[1], func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, active("checkout", 5, 1, 1, "order"))
+			w, iface := newTestRegistry(t, active("checkout", 5, 1, 1, "order")), tt[0]
+			w.mode = tt[1]
 			var orders []*dubbotest.Node
 			for _, color := range []string{"blue", "green"} {
 				cfg := w.config("order", color)

@@ -14,8 +14,8 @@ import (
 // parameter, baggage member.
 const Key = "bluegreen"
 
-// TargetKey is the name of the attachment or header in which a caller with the SDK names what it
-// calls: the interface, the method or the host. A process without the SDK may pass on all that it
+// TargetKey is the name of the header in which a caller with the SDK names what it
+// calls: the method or the host. A process without the SDK may pass on all that it
 // receives, but it calls something else. So the receiver can tell whether its caller has the SDK.
 const TargetKey = "bluegreen-to"
 

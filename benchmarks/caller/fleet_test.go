@@ -77,6 +77,7 @@ func provider(protocol, iface string, i int) *common.URL {
 	}
 	if strings.HasPrefix(iface, "sdk") {
 		params[registry.KeyService], params[registry.KeyVersion], params[registry.KeyProto] = "order", "v1", registry.Proto
+		params[registry.KeyMark] = "1"
 		params[registry.KeyColor] = sdk.Colors[i%2].String()
 	}
 	opts := []common.Option{
