@@ -183,3 +183,28 @@ func TestGateHoldsUpTheShutdown(t *testing.T) {
 		})
 	}
 }
+
+func TestRunFromBeforeTheReleaseIsInFlight(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestService(t)
+		idle := w.channel(sdk.Full, sdk.Full)
+		idle.State = sdk.Idle
+		document, err := idle.Document()
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.source.Put(sdk.ChannelDataID("shop"), document)
+		client := w.client("b1", sdk.Blue)
+		defer sdktest.Shutdown(t, client)
+		synctest.Wait()
+		var got sdk.ChannelReport
+		NewGate(tracing.New(client), "report").Func(func(context.Context) error {
+			w.move(sdk.Registered, sdk.Full)
+			got = client.State().Channels[0]
+			return nil
+		})()
+		if got.InFlight.Blue != 1 || strings.Join(got.Tasks, ",") != "job report" {
+			t.Errorf("got %+v in flight with the names %q, want 1 blue with job report", got.InFlight, got.Tasks)
+		}
+	})
+}

@@ -39,3 +39,24 @@ func TestFailedHandlersAreCounted(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// A handler that began before the release has no trail.
+func TestHandlerWithoutDecisionsIsInFlight(t *testing.T) {
+	source, err := sdk.NewMemorySource(&sdk.Channel{
+		APIVersion: sdk.APIVersion, Name: "shop", Revision: 1, State: sdk.Active, Services: []string{"stock"}, WhenEmpty: sdk.UseOther,
+		Share: sdk.PerColor[int]{Green: 1}, Stage: sdk.Both(sdk.Full),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client := sdktest.NewClient(t, sdk.Identity{Service: "stock", Color: sdk.Blue}, source)
+	client.WaitFor(t.Context(), "shop", 1)
+	var got sdk.ChannelReport
+	mq.NewCalls(client, "orders", nil).Handle(t.Context(), nil, mq.Delivery{Messages: 1}, func(context.Context) bool {
+		got = client.State().Channels[0]
+		return true
+	})
+	if got.InFlight.Blue != 1 || fmt.Sprint(got.Tasks) != "[mq orders]" {
+		t.Errorf("got %+v in flight with the names %q, want 1 blue with mq orders", got.InFlight, got.Tasks)
+	}
+}
