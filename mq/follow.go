@@ -29,12 +29,14 @@ const (
 // Follower keeps the newest migration [History] in a process. Its methods may be called
 // concurrently.
 type Follower struct {
-	loop    *follow.Follower
-	log     *slog.Logger
-	client  *sdk.Client
-	history atomic.Pointer[History]
-	held    atomic.Int64
-	lag     follow.Lag // used only by loop
+	loop       *follow.Follower
+	log        *slog.Logger
+	client     *sdk.Client
+	history    atomic.Pointer[History]
+	held       atomic.Int64
+	lag        follow.Lag // used only by loop
+	text       string     // document of history; used only by loop
+	hasResumed bool       // used only by loop
 
 	mu      sync.Mutex
 	last    time.Time     // start time of the newest successful read; zero before the first one
@@ -156,6 +158,10 @@ func (f *Follower) read(ctx context.Context, poll bool) error {
 // apply adopts a document if it continues the current history. An older document may arrive late:
 // by a push, or for up to lag also by a read from a server that lags behind.
 func (f *Follower) apply(doc string, read bool) {
+	if !f.hasResumed {
+		f.resume(doc)
+	}
+	defer f.keep(doc)
 	before := f.history.Load()
 	h, err := ParseHistory(doc)
 	older := err == nil && h.before(before) && before.Follows(h) == nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/follow"
+	"github.com/bluegreen-go/bluegreen/internal/kept"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )
 
@@ -31,6 +32,7 @@ type Client struct {
 	follower *follow.Follower
 	activity Activity
 	outcomes outcome.Recorder
+	kept     kept.Documents
 	sampling sync.Mutex // held by sampleOutcomes
 	rules    atomic.Pointer[Rules]
 	changed  atomic.Pointer[chan struct{}] // closed when rules is replaced
@@ -134,7 +136,8 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 		Interval: func() time.Duration { return c.cfg.pollMin + c.cfg.jitter(c.cfg.pollMin) },
 		Apply:    c.applyPushes, Read: c.read, Done: c.endRound,
 	})
-	c.shared[outcome.SharedKey{}] = &c.outcomes
+	c.shared[outcome.SharedKey{}], c.shared[kept.SharedKey{}] = &c.outcomes, &c.kept
+	c.kept.FromFile = func() map[string]string { return c.ownFile().Documents }
 	c.activity.onEdge = c.onActivityChange
 	changed := make(chan struct{})
 	c.changed.Store(&changed)

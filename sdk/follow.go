@@ -20,6 +20,7 @@ const (
 // run is the only goroutine that checks documents and publishes snapshots.
 func (c *Client) run(ctx context.Context) {
 	defer time.AfterFunc(c.cfg.startTimeout, c.follower.Wake).Stop()
+	c.state.resume(c.ownFile())
 	c.follower.Run(ctx)
 }
 
@@ -30,6 +31,10 @@ func (c *Client) endRound(readErr error) {
 	}
 	if c.Rules().Origin() == NotLoaded && c.age() >= c.cfg.startTimeout {
 		c.useFallbackRules()
+	}
+	c.offerLost()
+	if c.Rules().Origin() == FromSource && c.kept.TakeChange() {
+		c.writeLastGood()
 	}
 	c.recheck()
 }
@@ -181,11 +186,7 @@ func (c *Client) install(r *Rules) {
 	}
 	c.logChange(before, r)
 	if r.Origin() == FromSource {
-		err := c.state.file().write(c.cfg.lastGood)
-		if err != nil && !c.unwritable {
-			c.cfg.logger.Warn("bluegreen: last-good rules cannot be written", "file", c.cfg.lastGood, "error", err)
-		}
-		c.unwritable = err != nil
+		c.writeLastGood()
 	}
 	c.announce(r)
 	poke(c.report)
@@ -226,7 +227,7 @@ func (c *Client) logChange(before, now *Rules) {
 	for _, p := range now.problems {
 		if !old[p.String()] {
 			c.stats.refused.Add(1)
-			c.cfg.logger.Warn("bluegreen: rules are not followed", "problem", p.String())
+			c.cfg.logger.Warn("bluegreen: rules are not followed", "problem", p.String(), "lastGood", c.cfg.lastGood)
 		}
 	}
 }

@@ -12,8 +12,11 @@ import (
 
 // lastGood is the content of the last-good file: the documents as read from the source.
 type lastGood struct {
-	Index    string            `yaml:"index"`
-	Channels map[string]string `yaml:"channels"`
+	Index string `yaml:"index"`
+	// Source names the source of the documents; "" in the files of earlier versions.
+	Source    string            `yaml:"source,omitempty"`
+	Documents map[string]string `yaml:"documents,omitempty"` // of adapters, by data ID
+	Channels  map[string]string `yaml:"channels"`            // last, so that a truncated file lacks it
 }
 
 // readLastGood returns nil without an error if the file does not exist.

@@ -108,6 +108,7 @@ func TestFileAfterTheIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, other)
 		w.putIndex()
+		w.put(channel(revision(7), idle, func(c *Channel) { c.Services = nil })) // shop was deleted
 		w.source.fail[ChannelDataID("other")] = true
 		c := w.start(WithLastGoodFile(path))
 		defer w.stop()

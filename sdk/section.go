@@ -57,7 +57,7 @@ func (c *Client) addSections(r *Report, parts []namedPart) (changeKeys []string)
 			}
 		})
 	}
-	return changeKeys
+	return append(changeKeys, c.addKept(r)...)
 }
 
 func (r *Report) addSection(name string, value any) (changeKey string, err error) {

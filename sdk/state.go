@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/fnv"
@@ -36,15 +37,17 @@ type indexState struct {
 	good    Index
 	text    string
 	problem error
+	before  string // the index that the source had before the start of the process; "": unknown
 }
 
 type channelState struct {
-	good    *Channel
-	text    string
-	hash    string
-	problem error
-	tried   int64 // revision of the channel in the index when its document was last loaded
-	stale   bool  // good comes from the last-good file; the source has not confirmed it in this process
+	good      *Channel
+	text      string
+	hash      string
+	problem   error
+	tried     int64 // revision of the channel in the index when its document was last loaded
+	stale     bool  // good comes from the last-good file; the source has not confirmed it in this process
+	isResumed bool  // good comes from the present source, before the start of the process
 }
 
 func newRuleState(fallback *lastGood) *ruleState {
@@ -55,6 +58,10 @@ func newRuleState(fallback *lastGood) *ruleState {
 func (s *ruleState) setIndex(text string) {
 	s.indexRead = true
 	h := &s.index
+	if text == "" && h.text == "" && h.before != "" {
+		s.setProblem(&h.problem, ErrGone)
+		return
+	}
 	if text == h.text && h.problem == nil {
 		return
 	}
@@ -184,10 +191,16 @@ func (s *ruleState) behind(poll bool) []string {
 }
 
 // setLoaded checks a channel's document that was loaded, not pushed. A channel that only the
-// last-good file knows is removed if its document does not exist.
+// last-good file knows is removed if its document does not exist. If the file is of the present
+// source, it is removed only after its release has ended.
 func (s *ruleState) setLoaded(name, text string) {
 	s.setChannel(name, text)
-	if text == "" && s.channels[name].stale && !s.listed(name) {
+	h := s.channels[name]
+	isOver := text == "" && h.stale
+	if h.isResumed {
+		isOver = !h.good.IsActive()
+	}
+	if isOver && !s.listed(name) {
 		delete(s.channels, name)
 		s.version++
 		return
@@ -219,7 +232,7 @@ func (s *ruleState) rules(origin Origin) *Rules {
 
 // file returns the content for the last-good file.
 func (s *ruleState) file() *lastGood {
-	f := &lastGood{Index: s.index.text, Channels: map[string]string{}}
+	f := &lastGood{Index: cmp.Or(s.index.text, s.index.before), Channels: map[string]string{}}
 	for name, h := range s.channels {
 		if h.good != nil {
 			f.Channels[name] = h.text

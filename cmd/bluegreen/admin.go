@@ -102,7 +102,11 @@ func (a *app) repairCommand() *cobra.Command {
 		Use: "repair CHANNEL", Short: "Publish a channel's rules above every known revision",
 		Long: `Repair fixes a channel after an old backup was restored, a document was deleted or edited
 in the console. It publishes the document, or the last valid one of the history, with a
-revision above all that processes, the index and the history know.`,
+revision above all that processes, the index and the history know.
+
+If Nacos has lost the history too, repair takes the rules from the running processes. It then
+also brings back their other channels, the index and the consumer group migrations. With
+--force, it prefers a stored document to their newer copy.`,
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.move(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Repair(cmd.Context(), args[0]) })

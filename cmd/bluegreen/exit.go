@@ -142,7 +142,8 @@ func exitCode(err error) int {
 		return exitConflict
 	case errors.As(err, &wait), errors.Is(err, store.ErrLaneHeld):
 		return exitHeld
-	case errors.As(err, &rule), errors.As(err, &forbidden), errors.Is(err, run.ErrIllegal), errors.Is(err, run.ErrRuns), errors.Is(err, store.ErrLaneNeeded):
+	case errors.As(err, &rule), errors.As(err, &forbidden), errors.Is(err, run.ErrIllegal), errors.Is(err, run.ErrRuns), errors.Is(err, store.ErrLaneNeeded),
+		errors.Is(err, store.ErrOutdated):
 		return exitRefused
 	case errors.Is(err, store.ErrNotDrained), errors.Is(err, store.ErrRevoked):
 		return exitDrained

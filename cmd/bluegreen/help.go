@@ -63,7 +63,8 @@ func (a *app) addCommands(root *cobra.Command) {
 		}},
 		{"work", "Messages and jobs:", []*cobra.Command{a.mqCommand(), a.jobCommand(), a.lineCommand()}},
 		{setUpGroup, "Set up:", []*cobra.Command{
-			a.channelCommand(), a.settingsCommand(), a.registryCommand(), a.agentCommand(), a.repairCommand(), a.hookCommand(), a.tokenCommand(),
+			a.channelCommand(), a.settingsCommand(), a.registryCommand(), a.agentCommand(), a.repairCommand(), a.backupCommand(), a.restoreBackupCommand(),
+			a.hookCommand(), a.tokenCommand(),
 			a.notifyCommand(), a.devCommand(), a.versionCommand(),
 		}},
 	} {

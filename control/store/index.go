@@ -117,6 +117,9 @@ func (s *Store) Create(ctx context.Context, channel string, services []string) (
 	if err != nil {
 		return Doc{}, fmt.Errorf("channel %s: %w", channel, err)
 	}
+	if err := s.refuseOffered(ctx, channel); err != nil {
+		return Doc{}, err
+	}
 	above, err := s.highestRevision(ctx, channel, text)
 	if err != nil {
 		return Doc{}, err

@@ -57,7 +57,16 @@ func LintDocument(text string) []Finding {
 // Lint checks all documents and process reports. It finds documents that cannot be read,
 // differences between the index and the documents, claims without a channel, services in two
 // channels, processes that lag behind, and drained colours that have started work.
+// It also finds documents that the backend has lost.
 func (s *Store) Lint(ctx context.Context) ([]Finding, error) {
+	findings, err := s.lintStored(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return append(s.lintLost(ctx), findings...), nil
+}
+
+func (s *Store) lintStored(ctx context.Context) ([]Finding, error) {
 	ixText, err := s.documents().Load(ctx, sdk.IndexDataID)
 	if err != nil {
 		return nil, fmt.Errorf("index: %w", err)

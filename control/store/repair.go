@@ -44,19 +44,23 @@ func (s *Store) highestRevision(ctx context.Context, channel, text string) (int6
 // Repair publishes the channel's rules again with a revision that is higher than all known ones.
 // Use it after a restore from an old backup, an edit at the console that kept the revision, or a
 // crash between two publishes. If the document is broken or missing, Repair takes the last valid
-// one from the history.
+// one from the history. If the backend has lost that too, Repair first publishes the copies that
+// processes offer: of channels, the index and the history of consumer group migrations.
 //
 // Check the document first: a restored one may be older than the rules that the processes follow.
 // Repair keeps rule S2. Unless forced, it refuses a document that takes a colour out while the
 // newest document of the history has it in.
 func (s *Store) Repair(ctx context.Context, channel string) (Doc, error) {
-	text, err := s.documents().Load(ctx, sdk.ChannelDataID(channel))
-	if err != nil {
-		return Doc{}, fmt.Errorf("channel %s: %w", channel, err)
-	}
 	entries, err := s.History(ctx, channel)
 	if err != nil {
 		s.emit(Warned{channel, err.Error()})
+	}
+	if err := s.recoverFromProcesses(ctx, channel, entries); err != nil {
+		return Doc{}, err
+	}
+	text, err := s.documents().Load(ctx, sdk.ChannelDataID(channel))
+	if err != nil {
+		return Doc{}, fmt.Errorf("channel %s: %w", channel, err)
 	}
 	good, err := lastValidDocument(channel, text, entries)
 	if err != nil {

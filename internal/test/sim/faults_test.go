@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -101,4 +102,25 @@ func (w *simulation) openWithConsumers() {
 		}
 	}))
 	w.open()
+}
+
+// closeAndLoseData closes blue, empties the configuration server and restarts a blue process with its
+// last-good file. The process must stay drained, also after the repair.
+func (w *simulation) closeAndLoseData() {
+	s := spec{service: "B", color: sdk.Blue, n: 3, lastGood: filepath.Join(w.t.TempDir(), "rules.yaml")}
+	w.start(s)
+	w.wait(200)
+	w.close()
+	w.check.locked(func() { clear(w.check.reports) }) // the loss is one more change to report
+	for _, id := range []string{sdk.IndexDataID, sdk.ChannelDataID(channelName), store.HistoryPrefix + channelName} {
+		w.config.put(id, "")
+	}
+	w.restart(s)
+	w.wait(400)
+	w.check.locked(func() { clear(w.check.reports) })
+	doc, err := w.store.Repair(w.ctx, channelName)
+	if err != nil || doc.Stage.Blue != sdk.Out {
+		w.check.violate("I3", "the repair ends with %v and rules %q, want blue out", err, doc.Text)
+	}
+	w.wait(300)
 }

@@ -36,6 +36,7 @@ var scenarios = []scenario{
 	{"close, a process restarts", func(seed uint64) config { return closing(seed, withRestart((*simulation).close)) }},
 	{"close, a process joins with an old file", func(seed uint64) config { return closing(seed, withJoin((*simulation).close)) }},
 	{"close, a drained process restarts", func(seed uint64) config { return closing(seed, (*simulation).closeAndRestart) }},
+	{"close, the server loses its data", func(seed uint64) config { return closing(seed, (*simulation).closeAndLoseData) }},
 	{"close, a gateway is cut off", func(seed uint64) config { return closing(seed, (*simulation).closeCutOff) }},
 	{"release, a late gateway is cut off", reporting((*simulation).closeLateCutOff)},
 	{"release, a process has the wrong version", reporting((*simulation).abortWithWrongVersion)},

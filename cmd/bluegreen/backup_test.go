@@ -1,0 +1,131 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/job"
+	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
+	"github.com/bluegreen-go/bluegreen/mq"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+const migrations = "apiVersion: bluegreen/v1\nepoch: 0\nmarks: []\nentries: []\nprepared: [{group: g, topic: t}]\nrevision: 1\n"
+
+// loseData removes all documents, and waits until the processes have noticed it.
+func (d *testCLI) loseData() {
+	ids, _ := d.memory.List(d.t.Context())
+	for _, id := range ids {
+		d.memory.Put(id, "")
+	}
+	<-time.After(2 * time.Minute)
+}
+
+func TestRecoveryAfterDataLoss(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "backup.json")
+	for _, way := range []string{"repair checkout", "restore " + file} {
+		withCLI(t, func(t *testing.T, d *testCLI) {
+			d.must("channel create checkout --services order,payment")
+			d.must("settings --jitter-max 2s")
+			d.must("backup " + file) // it is outdated after the next line
+			d.memory.Put(mq.DataID, migrations)
+			mq.Follow(d.Clients["boot0"])
+			d.must("activate checkout")
+			d.must("close checkout blue")
+			d.loseData()
+			d.fails("lint", exitLint, "processes know more than Nacos", "bluegreen restore", mq.DataID)
+			d.fails("get checkout", exitError, "bluegreen repair")
+			d.fails("channel create checkout --services order", exitError, "still follow it")
+			d.fails("backup "+file, exitError, "processes know more")
+
+			d.must(way)
+			if got := d.must("get checkout"); !strings.Contains(got, "active") || !strings.Contains(got, " out ") {
+				t.Errorf("%s: got %s, want blue out", way, got)
+			}
+			if got, _ := d.memory.Load(t.Context(), mq.DataID); got != migrations {
+				t.Errorf("%s: the migration history is %q", way, got)
+			}
+			if got := d.must("settings"); !strings.Contains(got, "2s") {
+				t.Errorf("%s: got %s, want the earlier setting", way, got)
+			}
+			d.must("close checkout blue")
+			d.must("lint")
+		})
+	}
+}
+
+func TestRestoreNeedsProcessesForARelease(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "backup.json")
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		d.must("channel create checkout --services order,payment")
+		d.must("activate checkout")
+		d.must("backup " + file)
+		for boot := range d.Clients {
+			d.Stop(boot)
+		}
+		d.loseData()
+		d.fails("restore "+file, exitRefused, "unchecked", "--force")
+		d.fails("get checkout", exitError, "no such channel")
+		d.must("restore --force " + file)
+		if got := d.must("channel list"); !strings.Contains(got, "active") {
+			t.Errorf("got %s, want the active channel", got)
+		}
+		for content, want := range map[string]string{
+			"channel: checkout": "not a file of bluegreen backup",
+			`{"apiVersion": "bluegreen/v1", "rules": {"bluegreen.index": "{"}}`:               "bluegreen.index in the backup",
+			`{"apiVersion": "bluegreen/v1", "rules": {"bluegreen.index": "{", "app": "a=b"}}`: "not a document of the rules",
+		} {
+			if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if code, _, errs := d.run("restore " + file); code == exitOK || !strings.Contains(errs, want) {
+				t.Errorf("%s: exit %d, %s; want %q", content, code, errs, want)
+			}
+		}
+	})
+}
+
+func TestMoveToAnotherNacos(t *testing.T) { apart(t, testMoveToAnotherNacos) }
+
+func testMoveToAnotherNacos(t *testing.T) {
+	from, to, file := devstack.RunT(t), devstack.RunT(t), filepath.Join(t.TempDir(), "backup.json")
+	must := func(srv *devstack.Server, line string) string {
+		t.Helper()
+		var out, errs bytes.Buffer
+		if code := Run(t.Context(), Streams{Out: &out, Err: &errs}, append(strings.Fields(line), "--nacos", srv.Addr())); code != exitOK {
+			t.Fatalf("bluegreen %s: exit %d\n%s%s", line, code, &out, &errs)
+		}
+		return out.String()
+	}
+	put := func(group, id, content string) {
+		t.Helper()
+		if err := from.Publish(group, id, content); err != nil {
+			t.Fatal(err)
+		}
+	}
+	must(from, "channel create checkout --services order")
+	put(sdk.Group, mq.DataID, migrations)
+	put(sdk.Group, "application.yaml", "not: ours")
+	jobID := job.DataID("order", "settle")
+	put(jobnacos.Group, jobID, "apiVersion: bluegreen/v1\nrevision: 4\ndefinition: {items: 1}\nsince: 2020-01-01T00:00:00Z\nhold: {by: ann}\n")
+	must(from, "backup "+file)
+	got := must(to, "restore "+file)
+	for _, id := range []string{sdk.IndexDataID, sdk.ChannelDataID("checkout"), mq.DataID, jobID} {
+		if !strings.Contains(got, "from the backup     "+id+"\n") {
+			t.Errorf("%s was not restored:\n%s", id, got)
+		}
+	}
+	text, _ := to.Config(jobnacos.Group, jobID)
+	if a, err := job.ParseAgreement(text); err != nil || a.Hold == nil || a.Since.Year() == 2020 {
+		t.Errorf("got job %+v, %v; want its hold, and past trigger times as handled", a, err)
+	}
+	must(to, "get checkout")
+	if again := must(to, "restore "+file); strings.Contains(again, "from the") || strings.Contains(got, "application.yaml") {
+		t.Errorf("got %s and then %s, want only our documents, written once", got, again)
+	}
+}

@@ -1,0 +1,194 @@
+// Package recovery decides which documents to publish after the backend has lost some. It compares
+// three sources: the backend, a backup, and what the processes report. It does no I/O.
+package recovery
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/internal/kept"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Names of documents whose packages control/store must not import.
+const (
+	migrationsID = "bluegreen.mq"    // mq.DataID
+	linePrefix   = "bluegreen.line." // line.Prefix
+)
+
+// Evidence is what the processes know about the documents.
+type Evidence struct {
+	Revisions  map[string]int64  // by document: the highest revision that a process follows
+	Copies     map[string]string // by document: the newest text that a process offers
+	HasReports bool
+}
+
+// Collect reads the evidence from reports. It ignores copies that cannot be read.
+func Collect(reports []sdk.Report) Evidence {
+	e := Evidence{Revisions: map[string]int64{}, Copies: map[string]string{}, HasReports: len(reports) > 0}
+	follows := func(id string, revision int64) {
+		if revision > e.Revisions[id] {
+			e.Revisions[id] = revision
+		}
+	}
+	copied := map[string]int64{}
+	for i := range reports {
+		r := &reports[i]
+		follows(sdk.IndexDataID, r.Index)
+		follows(migrationsID, r.Messages.Revision)
+		for _, c := range r.Channels {
+			follows(sdk.ChannelDataID(c.Channel), c.Revision)
+		}
+		for _, l := range r.Lines {
+			follows(linePrefix+l.Line, l.Revision)
+		}
+		copies, _ := sdk.ReadSections[kept.Copy](r, kept.Section)
+		for _, c := range copies {
+			if c.ID != sdk.IndexDataID && c.ID != migrationsID && !strings.HasPrefix(c.ID, sdk.ChannelPrefix) {
+				continue // a report must not make control write a plan, which has commands
+			}
+			if follows(c.ID, c.Revision); c.Revision <= copied[c.ID] {
+				continue
+			}
+			if text, err := c.Text(); err == nil && Revision(text) == c.Revision && Check(c.ID, text) == nil {
+				e.Copies[c.ID], copied[c.ID] = text, c.Revision
+			}
+		}
+	}
+	return e
+}
+
+// Revision returns the revision of a document; 0 if it has none or cannot be read.
+func Revision(text string) int64 {
+	var doc struct {
+		Revision int64 `yaml:"revision"`
+	}
+	if yaml.Unmarshal([]byte(text), &doc) != nil {
+		return 0
+	}
+	return doc.Revision
+}
+
+// Check returns an error if processes would refuse the index or the document of a channel.
+func Check(id, text string) error {
+	if name, ok := strings.CutPrefix(id, sdk.ChannelPrefix); ok {
+		ch, err := sdk.ParseChannel(text)
+		if err == nil && ch.Name != name {
+			return sdk.ErrWrongName
+		}
+		return err
+	}
+	if id == sdk.IndexDataID {
+		_, err := sdk.ParseIndex(text)
+		return err
+	}
+	return nil
+}
+
+// Action is the decision for one document.
+type Action string
+
+// The actions.
+const (
+	FromBackup    Action = "from the backup"
+	FromProcesses Action = "from the processes"
+	Kept          Action = "kept"      // the backend has it, in this or a newer revision
+	Skipped       Action = "skipped"   // it describes an earlier state of a release
+	Outdated      Action = "outdated"  // a newer revision is known, but no source has its text
+	Unchecked     Action = "unchecked" // it has a release, and no process can confirm that it is current
+)
+
+// Decision says what happens to one document. Text is empty unless the document is to be written.
+type Decision struct {
+	ID     string
+	Action Action
+	Text   string
+}
+
+// Input has the documents of each source by their IDs.
+type Input struct {
+	Stored, Backup map[string]string
+	Evidence
+	IsForced bool // write outdated and unchecked documents too
+}
+
+// Decide returns a decision for each document of the backup and each copy, sorted by ID. It never
+// replaces a document by one that is not newer.
+func Decide(in Input) (decisions []Decision) {
+	in.Revisions = in.withIndexed()
+	ids := slices.Concat(slices.Collect(maps.Keys(in.Backup)), slices.Collect(maps.Keys(in.Copies)))
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		d := in.decide(id)
+		if channel, ok := releaseOf(id); ok && d.Text != "" && !in.isCurrent(sdk.ChannelDataID(channel)) {
+			d = Decision{ID: id, Action: Skipped}
+		}
+		decisions = append(decisions, d)
+	}
+	return decisions
+}
+
+// withIndexed returns the known revisions, including those that an index of any source names.
+func (in *Input) withIndexed() map[string]int64 {
+	known := map[string]int64{}
+	maps.Copy(known, in.Revisions)
+	for _, docs := range []map[string]string{in.Stored, in.Backup, in.Copies} {
+		ix, err := sdk.ParseIndex(docs[sdk.IndexDataID])
+		if err != nil {
+			continue
+		}
+		for prefix, revisions := range map[string]map[string]int64{sdk.ChannelPrefix: ix.Channels, sdk.ListPrefix: ix.Lists} {
+			for name, revision := range revisions {
+				known[prefix+name] = max(known[prefix+name], revision)
+			}
+		}
+	}
+	return known
+}
+
+func (in *Input) decide(id string) Decision {
+	d := Decision{id, FromBackup, in.Backup[id]}
+	if text := in.Copies[id]; Revision(text) > Revision(d.Text) {
+		d = Decision{id, FromProcesses, text}
+	}
+	stored := in.Stored[id]
+	switch {
+	case stored != "" && Revision(stored) >= Revision(d.Text):
+		return Decision{ID: id, Action: Kept}
+	case in.IsForced || id == sdk.IndexDataID: // the index is merged with the documents
+	case Revision(d.Text) < in.Revisions[id]:
+		return Decision{ID: id, Action: Outdated}
+	case !in.HasReports && isActive(id, d.Text):
+		return Decision{ID: id, Action: Unchecked}
+	}
+	return d
+}
+
+// isCurrent reports whether the backup has the document of a channel that will be in force.
+func (in *Input) isCurrent(id string) bool {
+	d := in.decide(id)
+	return d.Action == FromBackup || d.Action == Kept && in.Stored[id] == in.Backup[id]
+}
+
+func isActive(id, text string) bool {
+	if !strings.HasPrefix(id, sdk.ChannelPrefix) {
+		return false
+	}
+	ch, err := sdk.ParseChannel(text)
+	return err == nil && ch.IsActive()
+}
+
+// releaseOf returns the channel of a document that is valid only for one revision of that channel:
+// the progress of a plan, a roster or a certificate.
+func releaseOf(id string) (channel string, ok bool) {
+	if rest, ok := strings.CutPrefix(id, "bluegreen.certificate."); ok {
+		return rest[:max(0, strings.LastIndex(rest, "."))], true
+	}
+	if channel, ok = strings.CutPrefix(id, "bluegreen.roster."); ok {
+		return channel, true
+	}
+	return strings.CutPrefix(id, "bluegreen.release.")
+}

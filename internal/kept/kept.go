@@ -1,0 +1,130 @@
+// Package kept holds the documents that a process keeps for the case that their source loses them.
+// They survive a restart in the last-good file. While the source lacks one, the process puts a copy
+// into its report, and control can publish it again: processes may not write rules themselves.
+package kept
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Section is the name of the section of a report that has the copies.
+const Section = "kept"
+
+// Limits of the copies, in bytes.
+const (
+	maxPacked = 32 << 10  // of all copies in one report, compressed
+	maxText   = 256 << 10 // of one document
+)
+
+// Copy is a document that the source has lost, or has only in an older revision.
+type Copy struct {
+	ID       string `json:"id"`
+	Revision int64  `json:"r"`
+	Packed   []byte `json:"z,omitempty"` // gzip; empty if the report has no room for it
+}
+
+// Text returns the document.
+func (c Copy) Text() (string, error) {
+	r, err := gzip.NewReader(bytes.NewReader(c.Packed))
+	if err != nil {
+		return "", fmt.Errorf("copy of %s: %w", c.ID, err)
+	}
+	text, err := io.ReadAll(io.LimitReader(r, maxText+1))
+	if err == nil && len(text) > maxText {
+		err = fmt.Errorf("it has more than %d bytes", maxText)
+	}
+	if err != nil {
+		return "", fmt.Errorf("copy of %s: %w", c.ID, err)
+	}
+	return string(text), nil
+}
+
+// SharedKey is the key under which a client shares its [Documents] with adapters.
+type SharedKey struct{}
+
+// Documents has the kept documents of one process. Its methods may be called concurrently.
+type Documents struct {
+	// FromFile returns the adapters' documents in the last-good file, if it is of the present source.
+	FromFile func() map[string]string
+
+	mu      sync.Mutex
+	good    map[string]string
+	isDirty bool
+	lost    map[string]Copy
+}
+
+// Save sets the last good text of an adapter's document, for the last-good file.
+func (d *Documents) Save(id, text string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.good[id] == text {
+		return
+	}
+	if d.good == nil {
+		d.good = map[string]string{}
+	}
+	d.good[id], d.isDirty = text, true
+}
+
+// Saved returns the last good texts of the adapters' documents, also those from before the start.
+func (d *Documents) Saved() map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, d.FromFile())
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	maps.Copy(all, d.good)
+	return all
+}
+
+// TakeChange reports whether Save has changed a document since the last call.
+func (d *Documents) TakeChange() (hasChanged bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	hasChanged, d.isDirty = d.isDirty, false
+	return hasChanged
+}
+
+// SetLost records whether the source lacks the revision of a document that the process follows.
+func (d *Documents) SetLost(id string, isLost bool, revision int64, text string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !isLost {
+		delete(d.lost, id)
+		return
+	}
+	if was, isKnown := d.lost[id]; isKnown && was.Revision == revision {
+		return
+	}
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = io.WriteString(w, text) // a buffer does not fail
+	_ = w.Close()
+	if d.lost == nil {
+		d.lost = map[string]Copy{}
+	}
+	d.lost[id] = Copy{id, revision, packed.Bytes()}
+}
+
+// Lost returns the copies for a report, sorted by ID. The largest ones have no text if there is no
+// room for all.
+func (d *Documents) Lost() []Copy {
+	d.mu.Lock()
+	copies := slices.Collect(maps.Values(d.lost))
+	d.mu.Unlock()
+	slices.SortFunc(copies, func(a, b Copy) int { return len(a.Packed) - len(b.Packed) })
+	size := 0
+	for i := range copies {
+		if size += len(copies[i].Packed); size > maxPacked {
+			copies[i].Packed = nil
+		}
+	}
+	slices.SortFunc(copies, func(a, b Copy) int { return strings.Compare(a.ID, b.ID) })
+	return copies
+}

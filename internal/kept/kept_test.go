@@ -1,0 +1,32 @@
+package kept
+
+import (
+	"crypto/rand"
+	"strings"
+	"testing"
+)
+
+func TestLargeCopyKeepsOnlyItsRevision(t *testing.T) {
+	var large strings.Builder
+	for large.Len() < 4*maxPacked {
+		large.WriteString(rand.Text())
+	}
+	var d Documents
+	d.SetLost("a", true, 7, large.String())
+	d.SetLost("b", true, 2, "small")
+	copies := d.Lost()
+	if _, err := copies[0].Text(); err == nil || copies[0].Revision != 7 {
+		t.Errorf("the large copy has revision %d and error %v, want 7 and no text", copies[0].Revision, err)
+	}
+	if got, err := copies[1].Text(); got != "small" {
+		t.Errorf("the small copy is %q, %v", got, err)
+	}
+}
+
+func TestCopyIsBounded(t *testing.T) {
+	var d Documents
+	d.SetLost("a", true, 1, strings.Repeat("x", maxText+1))
+	if text, err := d.Lost()[0].Text(); err == nil {
+		t.Errorf("got %d bytes, want an error", len(text))
+	}
+}

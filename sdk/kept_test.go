@@ -1,0 +1,63 @@
+package sdk
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/kept"
+)
+
+// elsewhere is a source at another location.
+type elsewhere struct{ Source }
+
+func (elsewhere) Location() string { return "another Nacos" }
+
+func TestRestartAfterTheSourceHasLostItsData(t *testing.T) {
+	drained := channel(revision(5), share(0, 1), stage(Out, Full))
+	for name, stored := range map[string]string{"gone": "", "older": document(t, channel(revision(2), idle))} {
+		path := lastGoodFile(t, drained)
+		synctest.Test(t, func(t *testing.T) {
+			w := newTestClient(t)
+			w.source.Put(IndexDataID, "")
+			w.source.Put(ChannelDataID("shop"), stored)
+			w.start(WithLastGoodFile(path))
+			time.Sleep(time.Minute)
+			w.stop()
+			c := w.start(WithLastGoodFile(path)) // the first start must not have emptied the file
+			defer w.stop()
+			time.Sleep(5 * time.Minute)
+			if got := c.Rules().StageOf("order", Blue); got != Out {
+				t.Errorf("%s: blue is %s, want out", name, got)
+			}
+			report := c.State()
+			copies, err := ReadSections[kept.Copy](&report, kept.Section)
+			if err != nil || len(copies) != 2 || len(report.Problems) == 0 {
+				t.Fatalf("%s: got copies %v, %v and problems %q; want channel and index", name, copies, err, report.Problems)
+			}
+			if text, err := copies[0].Text(); text != document(t, drained) {
+				t.Errorf("%s: the copy is %q, %v", name, text, err)
+			}
+			w.publish(channel(revision(6), idle))
+			w.following(6)
+			if report = c.State(); len(report.Sections)+len(report.Problems) > 0 {
+				t.Errorf("%s: after the repair, the report has %v and %q", name, report.Sections, report.Problems)
+			}
+		})
+	}
+}
+
+func TestAnotherSourceHasLostNothing(t *testing.T) {
+	path := lastGoodFile(t, channel())
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestClient(t)
+		w.source.Put(IndexDataID, "")
+		var err error
+		if w.client, err = NewClient(blueOrder, elsewhere{w.source}, w.options(WithLastGoodFile(path))...); err != nil {
+			t.Fatal(err)
+		}
+		defer w.stop()
+		w.following(0)
+		w.problem("")
+	})
+}
