@@ -103,7 +103,7 @@ func TestAbortHardWithoutProof(t *testing.T) {
 			}
 		}
 		_, err := w.store.Abort(w.ctx, "checkout", sdk.Blue, true)
-		mustFail[*RuleError](t, err, "order/green down")
+		_ = mustFail[*RuleError](t, err, "order/green down")
 		_, err = w.store.With(WithReplicas(map[string]int{"order": 0, "payment": 0})).Abort(w.ctx, "checkout", sdk.Blue, true)
 		if e := mustFail[*RuleError](t, err, "not every process of green"); e.Rule != S2 {
 			t.Errorf("got rule %s, want S2", e.Rule)

@@ -13,11 +13,11 @@ func TestNoTrafficToADeadColour(t *testing.T) {
 		w.lose("order-green-2")
 		before := w.doc().Revision
 		_, err := w.store.Abort(w.ctx, "checkout", sdk.Blue, false)
-		mustFail[*RuleError](t, err, "order/green down")
+		_ = mustFail[*RuleError](t, err, "order/green down")
 		_, err = w.store.Zero(w.ctx, "checkout", sdk.Blue, "alert")
-		mustFail[*RuleError](t, err, "order/green down")
+		_ = mustFail[*RuleError](t, err, "order/green down")
 		_, err = w.store.Share(w.ctx, "checkout", sdk.PerColor[int]{Green: 1})
-		mustFail[*WaitError](t, err, "order/green down")
+		_ = mustFail[*WaitError](t, err, "order/green down")
 		if got := w.doc().Revision; got != before {
 			t.Errorf("revision = %d, want %d", got, before)
 		}

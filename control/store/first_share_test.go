@@ -52,7 +52,7 @@ func TestFirstShareWaitsForTheConsumers(t *testing.T) {
 			}
 			consumer.isStuck.Store(true)
 			_, err = share()
-			mustFail[*WaitError](t, err, "stock__blue not joined")
+			_ = mustFail[*WaitError](t, err, "stock__blue not joined")
 			if got := w.doc().Share.Blue; got != 0 {
 				t.Errorf("%s: blue has share %d before its consumer has joined, want 0", name, got)
 			}

@@ -57,7 +57,7 @@ func TestLateProcessIsDeadOnlyWhenItsHostIsGone(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := s.Close(w.ctx, "checkout", sdk.Green)
-		mustFail[*WaitError](t, err, "[late] missing")
+		_ = mustFail[*WaitError](t, err, "[late] missing")
 
 		w.later(time.Minute, func() { o.change(func() { o.hosts = o.hosts[:2] }) })
 		cert, err := s.Close(w.ctx, "checkout", sdk.Green)
@@ -71,7 +71,7 @@ func TestWaitFollowsScaleIn(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		s, o := orchestrated(w, 2)
 		_, err := s.WaitConverged(w.ctx, "checkout", 0)
-		mustFail[*WaitError](t, err, "order/green short 1 of 2")
+		_ = mustFail[*WaitError](t, err, "order/green short 1 of 2")
 		w.later(time.Minute, func() { o.change(func() { o.replicas = 1 }) })
 		if _, err := s.WaitConverged(w.ctx, "checkout", 0); err != nil {
 			t.Error(err)
@@ -85,7 +85,7 @@ func TestFailingOrchestratorBlocksWaitsButNotTheAbortsPublish(t *testing.T) {
 		o.change(func() { o.err = errors.New("kubectl: forbidden") })
 		<-time.After(inventoryMaxAge)
 		_, err := s.Abort(w.ctx, "checkout", sdk.Blue, false)
-		mustFail[*WaitError](t, err, "unreadable kubectl: forbidden")
+		_ = mustFail[*WaitError](t, err, "unreadable kubectl: forbidden")
 		if got := w.doc().Share.Blue; got != 0 {
 			t.Errorf("share of blue = %d, want 0", got)
 		}

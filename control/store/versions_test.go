@@ -30,9 +30,9 @@ func TestWrongVersionBlocksEveryStep(t *testing.T) {
 		}
 		before := w.doc().Revision
 		_, err := w.store.Share(w.ctx, "checkout", sdk.PerColor[int]{Blue: 1, Green: 9})
-		mustFail[*WaitError](t, err, want)
+		_ = mustFail[*WaitError](t, err, want)
 		_, err = w.store.Close(w.ctx, "checkout", sdk.Blue)
-		mustFail[*WaitError](t, err, want)
+		_ = mustFail[*WaitError](t, err, want)
 		if got := w.doc().Revision; got != before {
 			t.Errorf("revision = %d, want %d", got, before)
 		}
@@ -40,7 +40,7 @@ func TestWrongVersionBlocksEveryStep(t *testing.T) {
 			t.Errorf("abort: %v, want a warning:\n%s", err, w.log())
 		}
 		_, err = w.store.Open(w.ctx, "checkout", sdk.Blue)
-		mustFail[*WaitError](t, err, want)
+		_ = mustFail[*WaitError](t, err, want)
 
 		if _, err := w.store.With(WithMixedVersions(true)).Open(w.ctx, "checkout", sdk.Blue); err != nil {
 			t.Fatal(err)
