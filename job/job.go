@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/standin"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -116,6 +117,8 @@ func New(tracer *tracing.Tracer, name string, schedule Schedule, items int, run 
 	j.last, j.over = context.WithCancel(context.Background())
 	go j.reconcileLoop()
 	client.AddPart(sdk.KindJob, part{j})
+	own := inventory.Inventory{Jobs: map[string]string{name: j.definition.String()}}
+	client.AddPart(inventory.Section, inventory.Part(func() inventory.Inventory { return own }))
 	client.OnShutdown(sdk.StopJobs, "job "+name, j.stop)
 	return j, nil
 }

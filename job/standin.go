@@ -34,6 +34,9 @@ func (j *Job) reconcileStandIn() (next time.Duration) {
 // isVacant reports whether the job has run before, and no member may run it now. A job that only
 // the new code has is not vacant: it waits for the stage full.
 func (j *Job) isVacant(rules *sdk.Rules) (bool, error) {
+	if self := j.gate.self; slices.Contains(rules.ActiveChannel(self.Service).LackOf(self.Color.Other()).Jobs, self.Service+"/"+j.name) {
+		return false, nil
+	}
 	ctx, cancel := context.WithTimeout(j.ctx, askLimit)
 	defer cancel()
 	members, err := j.shared.Members(ctx, j.list)

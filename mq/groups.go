@@ -1,6 +1,7 @@
 package mq
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -67,9 +68,12 @@ func (h *History) IsOpen(sub Subscription) bool {
 //   - In an active channel, a process runs the base group only at stage full. From stage consuming
 //     on it runs the group of its own colour, and also the group of the other colour while that
 //     colour is below consuming. Below consuming it runs none.
+//   - If the other colour lacks the whole subscriber, the base group runs from stage consuming on.
+//   - A colour does not run the group of the other colour if it lacks that group: its selectors
+//     would skip messages. These wait until their colour returns. See [sdk.Lack].
 //
-// At least one colour is full, so every group is run, and each coloured group by exactly one
-// colour. The processes that run a group have no influence on which messages the group owns.
+// At least one colour is full. So if the colours have the same subscriptions, every group is run,
+// and each coloured group by exactly one colour. The processes that run a group have no influence on which messages the group owns.
 func GroupsToRun(rules *sdk.Rules, self sdk.Caller, h *History, sub Subscription) Groups {
 	if self.Lane != "" {
 		return 0
@@ -84,21 +88,27 @@ func GroupsToRun(rules *sdk.Rules, self sdk.Caller, h *History, sub Subscription
 	if !h.IsOpen(sub) && !h.IsPrepared(sub) {
 		existing = GroupsOf(sdk.Neutral)
 	}
-	if channelOf(rules, self) == nil {
+	ch := channelOf(rules, self)
+	if ch == nil {
 		return existing & GroupsOf(sdk.Neutral, self.Color)
 	}
 	stage, other := rules.StageOf(self.Service, self.Color), rules.StageOf(self.Service, self.Color.Other())
 	var g Groups
-	if stage == sdk.Full {
+	if stage == sdk.Full || stage >= sdk.Consuming && lacksGroup(ch, self.Color.Other(), sub.Group) {
 		g |= GroupsOf(sdk.Neutral)
 	}
 	if stage >= sdk.Consuming {
 		g |= GroupsOf(self.Color)
-		if other < sdk.Consuming {
+		if other < sdk.Consuming && !lacksGroup(ch, self.Color, GroupOf(sub.Group, self.Color.Other())) {
 			g |= GroupsOf(self.Color.Other())
 		}
 	}
 	return g & existing
+}
+
+// lacksGroup reports whether a colour does not take over the group. ch may be nil.
+func lacksGroup(ch *sdk.Channel, color sdk.Color, group string) bool {
+	return slices.Contains(ch.LackOf(color).Groups, group)
 }
 
 // runsBroadcast reports whether a [Broadcasting] consumer of the process self must run. Unlike a

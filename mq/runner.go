@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -104,6 +105,7 @@ func Run(client *sdk.Client, follower *Follower, group string, topics []string, 
 	r.addLanes()
 	r.watcher.Go(r.watch)
 	r.watcher.Go(r.watchVacancies)
+	client.AddPart(inventory.Section, inventory.Part(r.inventory)) // first: a group without it would seem to have an older SDK
 	client.AddPart(sdk.KindMQ, part{r})
 	if d, ok := driver.(Describer); ok {
 		client.AddPart(subscriberSection, subscriberPart{d, r})
@@ -286,9 +288,11 @@ func (r *Runner) join(p *place) error {
 }
 
 // mayLeave reports whether another process runs the group, according to the broker. A group that
-// does not exist any more can always be left, and so can a broadcast.
+// does not exist any more can always be left, and so can a broadcast and a group that a colour
+// lacks: its messages are meant to wait.
 func (r *Runner) mayLeave(p *place) bool {
-	if !r.exists(p) || r.isBroadcasting {
+	ch, own := channelOf(r.client.Rules(), r.self()), r.self().Color
+	if !r.exists(p) || r.isBroadcasting || lacksGroup(ch, own.Other(), r.group) || lacksGroup(ch, own.Other(), p.name) || lacksGroup(ch, own, p.name) && p.name != r.group {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, askLimit)

@@ -35,9 +35,10 @@ func (r *Runner) watchVacancies() {
 }
 
 // standInGroups returns the further groups that the process would run if the other colour were out.
+// The other colour leaves no vacancy in groups that its code does not have.
 func (r *Runner) standInGroups() (g Groups) {
 	rules, id := r.client.Rules(), r.client.Identity()
-	if r.isBroadcasting || !standin.IsAllowed(rules, id) {
+	if r.isBroadcasting || !standin.IsAllowed(rules, id) || lacksGroup(rules.ActiveChannel(id.Service), id.Color.Other(), r.group) {
 		return 0
 	}
 	alone := *rules.ActiveChannel(id.Service)

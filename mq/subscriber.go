@@ -1,6 +1,9 @@
 package mq
 
-import "github.com/bluegreen-go/bluegreen/sdk"
+import (
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
 
 // Mode is the way in which a consumer receives messages. With the empty Mode, the members of a group
 // share the messages and handle them concurrently. Only such a subscription gets groups for colours
@@ -24,6 +27,14 @@ type Subscriber struct {
 	// Brokers contains the names of the brokers that have had one of the topics since the start of
 	// the process, sorted.
 	Brokers []string `json:"brokers,omitempty"`
+	// Selectors has the selector of each topic. It is reported in another section.
+	Selectors map[string]Selector `json:"-"`
+}
+
+// Selector selects messages of a topic.
+type Selector struct {
+	Expression string // tags such as "a || b", "*" or "" for all, or an SQL92 expression
+	IsSQL      bool
 }
 
 // Describer is a [Driver] that adds a [Subscriber] to the report of its process.
@@ -71,4 +82,25 @@ func (r *Runner) mode() Mode {
 		return d.Describe().Mode
 	}
 	return ""
+}
+
+// inventory returns the subscriptions of the runner, for the comparison of the colours.
+func (r *Runner) inventory() inventory.Inventory {
+	topics := r.topics()
+	if len(topics) == 0 {
+		return inventory.Inventory{}
+	}
+	var selectors map[string]Selector
+	if d, ok := r.driver.(Describer); ok {
+		selectors = d.Describe().Selectors
+	}
+	g := inventory.Group{IsBroadcast: r.isBroadcasting, Topics: map[string]inventory.Subscription{}}
+	for _, topic := range topics {
+		sub := inventory.Subscription{HasColors: r.follower.History().IsOpen(Subscription{r.group, topic})}
+		if s, ok := selectors[topic]; ok {
+			sub.Selector = inventory.NewSelector(s.Expression, s.IsSQL)
+		}
+		g.Topics[topic] = sub
+	}
+	return inventory.Inventory{Groups: map[string]inventory.Group{r.group: g}}
 }

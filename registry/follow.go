@@ -13,6 +13,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -159,7 +160,9 @@ func (n *Naming) writeOne(r *record, reader *registryReader, alone bool) error {
 	want := n.wanted()
 	disables, confirmed := !want.Enabled && r.visible, r.confirmed
 	n.mu.Unlock()
-	if disables && !alone {
+	if disables && n.isOnlyOnThisColor(r) {
+		alone = false
+	} else if disables && !alone {
 		lives, err := n.otherLives(reader, r)
 		if err != nil {
 			return fmt.Errorf("look before disabling: %w", err)
@@ -191,6 +194,14 @@ func (n *Naming) writeOne(r *record, reader *registryReader, alone bool) error {
 		return errHeld
 	}
 	return err
+}
+
+// isOnlyOnThisColor reports whether the other colour lacks the service or the interface of a record on
+// purpose. No instance of that colour will ever replace the record.
+func (n *Naming) isOnlyOnThisColor(r *record) bool {
+	lack := n.client.Rules().ActiveChannel(n.id.Service).LackOf(n.id.Color.Other())
+	return slices.Contains(lack.Services, n.id.Service) ||
+		slices.Contains(lack.Interfaces, inventory.InterfaceName(strings.TrimPrefix(r.service, "providers:")))
 }
 
 func (n *Naming) hold(r *record) {

@@ -24,6 +24,7 @@ import (
 	_ "dubbo.apache.org/dubbo-go/v3/metadata/mapping/metadata" // provides the mapping that workaround.NewMapping wraps
 	"dubbo.apache.org/dubbo-go/v3/protocol/protocolwrapper"
 
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/falsewarning"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
@@ -46,6 +47,7 @@ var installed atomic.Bool
 type Installed struct {
 	tracer  *tracing.Tracer
 	routers *routers
+	offers  offers
 	found   bool // attachTo installed the adapter: it takes registries over when dubbo-go connects to them
 
 	mu         sync.Mutex
@@ -183,6 +185,8 @@ func (in *Installed) extend() {
 		info.IncludeKeys.Remove(constant.WeightKey)
 	}
 	in.tracer.Client().AddPart("rpc", part{in})
+	in.tracer.Client().AddPart(inventory.Section, inventory.Part(in.offers.inventory))
+	in.tracer.Client().AddPart(inventory.Section, inventory.Part(in.routers.inventory))
 	in.tracer.Client().AddPart("failures", sdk.PartFunc(func(*sdk.Channel) []string { return nil })) // the provider's filter counts them
 }
 
@@ -234,6 +238,8 @@ func (in *Installed) PostProcessServiceConfig(url *common.URL) {
 		in.weight.Store(url.GetParam(constant.WeightKey, ""))
 	}
 	in.checkName(url.GetParam(constant.ApplicationKey, ""), id.Service)
+	in.offers.add(url)
+	in.tracer.Client().Recheck()
 	if in.exported.Add(1) == 1 {
 		time.AfterFunc(ownedWithin, in.alarmUnlessOwned)
 	}

@@ -30,11 +30,17 @@ func (f *routers) behind(ch *sdk.Channel, compared func(iface, service string, s
 	var asked []*colorRouter
 	var lists []*route.List[base.Invoker]
 	var ifaces []string
-	var partial []bool // in application mode, dubbo-go omits instances whose metadata it could not fetch
+	var partial []bool     // in application mode, dubbo-go omits instances whose metadata it could not fetch
+	var exclusive []string // of the lists of interfaces that only one colour has
 	for _, r := range list {
 		iface, byApplication := r.url.Service(), r.url.Protocol == constant.ServiceRegistryProtocol
+		lacking := lackingColor(ch, interfaceName(r.url.SubURL))
 		if up := r.above.Load(); up != nil {
 			r = up
+		}
+		if lacking != sdk.Neutral {
+			exclusive = append(exclusive, slices.DeleteFunc(r.list.Blind(ch), func(side string) bool { return strings.HasSuffix(side, "/"+lacking.String()) })...)
+			continue
 		}
 		at := slices.Index(asked, r)
 		if at < 0 {
@@ -53,7 +59,17 @@ func (f *routers) behind(ch *sdk.Channel, compared func(iface, service string, s
 			client.Recheck()
 		})
 	}
-	return blind
+	return append(blind, exclusive...)
+}
+
+// lackingColor returns the colour that does not provide an interface, or [sdk.Neutral].
+func lackingColor(ch *sdk.Channel, iface string) sdk.Color {
+	for _, c := range sdk.Colors {
+		if slices.Contains(ch.LackOf(c).Interfaces, iface) {
+			return c
+		}
+	}
+	return sdk.Neutral
 }
 
 // compared reports whether all lists that Nacos has sent for an interface, under its own name and

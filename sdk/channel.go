@@ -68,6 +68,8 @@ type Channel struct {
 	Zero       *Zero       `yaml:"zero,omitempty" json:"zero,omitempty"`
 	Release    Release     `yaml:"release,flow,omitempty" json:"release"`
 	Publish    PublishInfo `yaml:"publish,flow,omitempty" json:"publish"`
+	// Lacks lists what each colour does not have during a release; nil: nothing.
+	Lacks *PerColor[Lack] `yaml:"lacks,omitempty" json:"lacks,omitempty"`
 }
 
 // Release names the release that runs in a channel.
@@ -216,6 +218,9 @@ func (c *Channel) Clone() *Channel {
 	if c.Zero != nil {
 		zero := *c.Zero
 		d.Zero = &zero
+	}
+	if c.Lacks != nil {
+		d.Lacks = &PerColor[Lack]{c.Lacks.Blue.clone(), c.Lacks.Green.clone()}
 	}
 	return &d
 }

@@ -48,6 +48,9 @@ func (d *Driver) join(ctx context.Context, group string, judge mq.Judge) (*membe
 	if !d.settings.isBroadcasting {
 		d.ensureRetries(ctx, brokers, group)
 	}
+	if err := d.storeStart(ctx, group); err != nil {
+		return nil, err
+	}
 	m := d.startMember(group, subs, brokers, judge)
 	if err := d.awaitListed(ctx, m, brokers); err != nil {
 		ended, cancel := context.WithCancel(ctx)

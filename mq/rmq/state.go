@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/apache/rocketmq-client-go/v2/consumer"
+
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
@@ -44,7 +46,12 @@ func (d *Driver) brokers(ctx context.Context) (brokers []remoting.Broker, err er
 
 // Describe implements [mq.Describer].
 func (d *Driver) Describe() mq.Subscriber {
-	s := mq.Subscriber{Group: d.config.Group, Brokers: d.cluster.Known()}
+	s := mq.Subscriber{Group: d.config.Group, Brokers: d.cluster.Known(), Selectors: map[string]mq.Selector{}}
+	d.mu.Lock()
+	for _, sub := range d.subscriptions {
+		s.Selectors[sub.topic] = mq.Selector{Expression: sub.selector.Expression, IsSQL: sub.selector.Type == consumer.SQL92}
+	}
+	d.mu.Unlock()
 	switch {
 	case d.settings.isBroadcasting:
 		s.Mode = mq.Broadcasting

@@ -38,7 +38,12 @@ func (d *Driver) route(ctx context.Context, topic string) (brokers []*v2.Broker,
 
 // Describe implements [mq.Describer].
 func (d *Driver) Describe() mq.Subscriber {
-	s := mq.Subscriber{Group: d.config.Group, Brokers: d.remoting.Known()}
+	s := mq.Subscriber{Group: d.config.Group, Brokers: d.remoting.Known(), Selectors: map[string]mq.Selector{}}
+	d.mu.Lock()
+	for _, sub := range d.subscriptions {
+		s.Selectors[sub.topic] = mq.Selector{Expression: sub.filter.GetExpression(), IsSQL: sub.filter.GetType() == v2.FilterType_SQL}
+	}
+	d.mu.Unlock()
 	if d.isFIFO.Load() {
 		s.Mode = mq.Ordered
 	}

@@ -283,7 +283,7 @@ func (v *View[T]) Blind(ch *sdk.Channel, known map[string]bool) []string {
 		}
 		for _, c := range sdk.Colors {
 			switch registered := ch.StageOf(c) >= sdk.Registered; {
-			case registered && !live.Has(c):
+			case registered && !live.Has(c) && ch.HasOn(name, c):
 				blind = append(blind, name+"/"+c.String())
 			case !registered && live.Has(c):
 				blind = append(blind, name+"/"+c.String()+" still listed")

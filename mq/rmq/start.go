@@ -1,0 +1,41 @@
+package rmq
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
+)
+
+// storeStart stores where a group begins that only this colour has, for all its queues. Traffic
+// follows as soon as the join has returned. A member looks for the end of a queue only when it gets
+// the queue, and would miss the messages in between.
+func (d *Driver) storeStart(ctx context.Context, group string) error {
+	client := d.messages.client()
+	id := client.Identity()
+	isNew := slices.Contains(client.Rules().ActiveChannel(id.Service).LackOf(id.Color.Other()).Groups, group)
+	if !isNew || group != d.config.Group || d.settings.from.Where != pullloop.FromLast {
+		return nil
+	}
+	for _, topic := range d.Topics() {
+		route, err := d.cluster.Route(ctx, topic)
+		if err != nil {
+			continue // the topic is optional, or the join has failed before
+		}
+		for _, q := range route.Queues {
+			_, isStored, err := d.cluster.StartOffset(ctx, group, q)
+			if err != nil || isStored {
+				continue // a broker that is down takes no messages either
+			}
+			end, err := d.cluster.MaxOffset(ctx, q)
+			if err == nil {
+				err = d.cluster.CommitOffset(ctx, group, q, end)
+			}
+			if err != nil {
+				return fmt.Errorf("store the start in queue %d of %s: %w", q.ID, topic, err)
+			}
+		}
+	}
+	return nil
+}

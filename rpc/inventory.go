@@ -1,0 +1,47 @@
+package rpc
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"dubbo.apache.org/dubbo-go/v3/common"
+
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+)
+
+// offers has the interfaces that the process provides. Its methods may be called concurrently.
+type offers struct {
+	mu      sync.Mutex
+	methods map[string][]string // by interface
+}
+
+func (o *offers) add(url *common.URL) {
+	methods := slices.DeleteFunc(slices.Sorted(slices.Values(url.Methods)), func(name string) bool { return name == "" })
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.methods == nil {
+		o.methods = map[string][]string{}
+	}
+	o.methods[interfaceName(url)] = slices.Compact(methods)
+}
+
+func (o *offers) inventory() inventory.Inventory {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return inventory.Inventory{Interfaces: maps.Clone(o.methods)}
+}
+
+// inventory returns the interfaces that the process calls through a registry.
+func (f *routers) inventory() (in inventory.Inventory) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, r := range f.list {
+		in.References = append(in.References, interfaceName(r.url.SubURL))
+	}
+	slices.Sort(in.References)
+	in.References = slices.Compact(in.References)
+	return in
+}
+
+func interfaceName(url *common.URL) string { return inventory.InterfaceName(url.ColonSeparatedKey()) }
