@@ -125,7 +125,7 @@ func (m *Monitor) observe(ch *sdk.Channel, reports []sdk.Report, now time.Time) 
 	for _, p := range m.processes {
 		switch {
 		case p.isPresent || p.heir != nil:
-		case present[place{p.id.Service, p.id.Color.Other()}]:
+		case present[place{p.id.Service, p.id.Color.Other()}], len(present) > 0 && !ch.HasOn(p.id.Service, p.id.Color.Other()):
 			const longestStep = 15 * time.Second // a longer gap between two calls was an outage
 			p.missing += min(now.Sub(m.last), longestStep)
 			m.findHeir(p)

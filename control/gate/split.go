@@ -30,6 +30,9 @@ func Split(s *plan.Split, ch *sdk.Channel, reports []sdk.Report) Answer {
 	}
 	verdict, texts := NoData, []string(nil)
 	for _, service := range ch.Services {
+		if !ch.HasOn(service, sdk.Blue) || !ch.HasOn(service, sdk.Green) {
+			continue
+		}
 		a := within(s, ch.Share, service, arrived(ch.Name, service, reports), clustered)
 		switch a.Verdict {
 		case Fails:

@@ -58,13 +58,17 @@ func (j *judgement) health() *Health {
 	if h.Findings, isWorse = j.findings(); !isWorse && j.Channel.StageOf(j.New) == sdk.Out {
 		return nil // the next code of this colour has not served yet
 	}
-	members := slices.DeleteFunc(slices.Clone(j.services), func(s *service) bool { return !s.isMember })
+	members := slices.DeleteFunc(slices.Clone(j.services), func(s *service) bool { return !s.isMember || !j.isOnBothColors(s.name) })
 	for _, s := range members {
 		h.Requests = max(h.Requests, s.requests())
 	}
 	for _, name := range j.Channel.Services {
 		state := j.stateOf(name, h.Findings, isWorse)
-		if n := j.counts.processes[name]; j.counts.uncounted[name] || n.Blue == 0 || n.Green == 0 {
+		if !j.isOnBothColors(name) {
+			if state != Worse {
+				state = NoEvidence // there is nothing to compare it with, and this does not weaken the verdict
+			}
+		} else if n := j.counts.processes[name]; j.counts.uncounted[name] || n.Blue == 0 || n.Green == 0 {
 			h.Uncounted = append(h.Uncounted, name)
 			if state != Worse {
 				state = NoEvidence
@@ -88,6 +92,11 @@ func (j *judgement) health() *Health {
 		h.State, h.IsStepCleared = Healthy, isClearedSince(outcome.SlotOf(j.Channel.Publish.At))
 	}
 	return h
+}
+
+// isOnBothColors reports whether the release neither adds nor removes a service of the channel.
+func (j *judgement) isOnBothColors(service string) bool {
+	return j.Channel.HasOn(service, sdk.Blue) && j.Channel.HasOn(service, sdk.Green)
 }
 
 // stateOf returns the state of one service.

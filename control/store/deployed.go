@@ -34,6 +34,10 @@ type Deployment struct {
 	// IsUnchanged tells [Store.OpenDeployed] that there was no deployment. The colour must still have
 	// the versions that it had when it was last in.
 	IsUnchanged bool
+	// Versions has the version that the processes of a service must report. It overrides Version.
+	Versions map[string]string
+	// Absent lists the services that must have no process of the colour.
+	Absent []string
 }
 
 // WaitDeployed waits until every service of the channel has enough processes of the colour, and
@@ -52,7 +56,7 @@ func (s *Store) WaitDeployed(ctx context.Context, channel string, color sdk.Colo
 		r.excuseCertified(ctx, cert.own())
 	}
 	want := fleet.Deployment{
-		Services: d.Services, Version: d.Version, Like: d.Like, Warm: d.Warm, Old: cert.own(),
+		Services: d.Services, Version: d.Version, Like: d.Like, Warm: d.Warm, Versions: d.Versions, Absent: d.Absent, Old: cert.own(),
 		Shortage: func(service string, count, external int) string {
 			return r.describeShortage(service, color, cert, count, external)
 		},
@@ -66,7 +70,7 @@ func (s *Store) WaitDeployed(ctx context.Context, channel string, color sdk.Colo
 // are enough. external is the number of processes that represent external instances. A deployment
 // does not restart them.
 func (r *operation) describeShortage(service string, color sdk.Color, cert *Certificate, count, external int) string {
-	if n := r.need(service, color); count+external < n {
+	if n := r.Store.need(service, color); count+external < n {
 		return fmt.Sprintf("%d of %d processes", count+external, n)
 	}
 	if cert == nil || r.hasReplicas(service, color) || count >= cert.processes(service) {

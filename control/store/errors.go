@@ -42,10 +42,8 @@ type RuleError struct {
 	Detail  string
 }
 
-// Error returns the channel, the reason and the rule.
-func (e *RuleError) Error() string {
-	return fmt.Sprintf("channel %s: %s (rule %s)", e.Channel, e.Detail, e.Rule)
-}
+// Error returns the channel and the reason.
+func (e *RuleError) Error() string { return fmt.Sprintf("channel %s: %s", e.Channel, e.Detail) }
 
 func refuse(rule Rule, ch *sdk.Channel, format string, args ...any) error {
 	return &RuleError{Rule: rule, Channel: ch.Name, Detail: fmt.Sprintf(format, args...)}

@@ -48,5 +48,5 @@ func ExampleStore() {
 	}
 	// Output:
 	// checkout: published revision 1: create (idle)
-	// channel checkout: the channel is idle; activate it first (rule order)
+	// channel checkout: the channel is idle; activate it first
 }

@@ -30,6 +30,7 @@ func TestFirstShareWaitsForTheConsumers(t *testing.T) {
 			w.active()
 			consumer, client := &fakeConsumer{}, w.Clients["order-blue-1"]
 			client.AddPart(sdk.KindMQ, consumer)
+			w.Clients["order-green-2"].AddPart(sdk.KindMQ, &fakeConsumer{})
 			must := func(doc Doc, err error) Doc {
 				t.Helper()
 				if err != nil {

@@ -29,7 +29,7 @@ func (s *Store) claim(ctx context.Context, ch *sdk.Channel) error {
 		claimed = false
 		for _, svc := range ch.Services {
 			if owner := ix.Owners[svc]; owner != "" && owner != ch.Name {
-				return false, refuse(S3, ch, "service %s is claimed by channel %s", svc, owner)
+				return false, refuse(S3, ch, "service %s is claimed by channel %s; wait until its release is over", svc, owner)
 			}
 			claimed = claimed || ix.Owners[svc] == ""
 			ix.Owners[svc] = ch.Name

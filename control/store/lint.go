@@ -166,7 +166,11 @@ func lintOwners(ix *sdk.Index, docs map[string]Doc) []Finding {
 	}
 	for _, svc := range sortedKeys(idle) {
 		if all := append(idle[svc], active[svc]...); len(all) > 1 {
-			findings = append(findings, Finding{Notice, svc, "is listed by channels " + strings.Join(all, " and ") + "; only one of them can be active", ""})
+			f := Finding{Notice, svc, "is listed by channels " + strings.Join(all, " and ") + "; only one of them can be active", ""}
+			if len(active[svc]) > 0 {
+				f.Mend = "channel " + active[svc][0] + " is active now: wait for its release with apply --wait 1h, or take the service out of one channel"
+			}
+			findings = append(findings, f)
 		}
 	}
 	for _, svc := range sortedKeys(ix.Owners) {
@@ -179,13 +183,18 @@ func lintOwners(ix *sdk.Index, docs map[string]Doc) []Finding {
 	return findings
 }
 
-// lintServices lists the services of idle channels from which no process reports. It skips active
-// channels, because lintAgents lists their blockers.
+// lintServices lists the services of idle channels that lack processes of a colour or of both. It skips
+// active channels, because lintAgents lists their blockers.
 func lintServices(docs map[string]Doc, reports []sdk.Report) (findings []Finding) {
 	for _, name := range sortedKeys(docs) {
 		if doc := docs[name]; !doc.IsActive() {
 			for _, line := range fleet.DescribeSilentServices(doc.Channel, reports) {
 				findings = append(findings, Finding{Notice, "channel " + name, line, "if a name is wrong: bluegreen channel set " + name + " --services …"})
+			}
+			for _, id := range fleet.AbsentColors(doc.Channel, reports) {
+				findings = append(findings, Finding{Notice, "channel " + name,
+					fmt.Sprintf("service %s has no %s process: a release cannot begin, because nothing would serve while %s is drained", id.Service, id.Color, id.Color.Other()),
+					fmt.Sprintf("start one with BLUE_GREEN_COLOR=%s, or take %s out of the channel", id.Color, id.Service)})
 			}
 		}
 	}
@@ -193,7 +202,7 @@ func lintServices(docs map[string]Doc, reports []sdk.Report) (findings []Finding
 }
 
 func (s *Store) lintAgents(ctx context.Context, doc Doc, reports []sdk.Report) ([]Finding, error) {
-	var findings []Finding
+	findings := s.lintDifferences(doc.Channel, reports)
 	r := roster.New()
 	r.Observe(time.Now(), reports)
 	if doc.IsActive() {

@@ -20,6 +20,7 @@ type operation struct {
 	unusedServices    []string                      // services that need no process in this operation
 	registeredHosts   sdk.PerColor[map[string]bool] // see rememberHost
 	uncoveredWork     []string                      // for the certificate
+	hasReports        bool                          // the last read of the reports has succeeded
 	documentCheckedAt time.Time
 	firstRound        *zeroRound                    // nil: no valid first zero round
 	zeroAt            time.Time                     // when the second zero round ended; the zero value: it has not
@@ -82,7 +83,7 @@ func (s *Store) loadOperation(ctx context.Context, channel string) (*operation, 
 func (r *operation) observe(ctx context.Context, f func(*roster.Roster) []Hold) (holds []Hold, processes int) {
 	reports, err := r.readReports(ctx)
 	var left []string
-	if err == nil {
+	if r.hasReports = err == nil; err == nil {
 		var gone []string
 		r.roster.With(func(ro *roster.Roster) { gone = ro.Unexplained(reports) })
 		left = r.shared.goodbyes.Read(ctx, r.backend, gone)
@@ -116,7 +117,7 @@ func (r *operation) observe(ctx context.Context, f func(*roster.Roster) []Hold) 
 // that next needs.
 func (r *operation) proof(ctx context.Context, next *sdk.Channel) (p Proof, err error) {
 	p.Forced = r.cfg.force
-	if next.IsActive() && !r.doc.IsActive() {
+	if next.IsActive() && (!r.doc.IsActive() || !sameServices(r.doc.Channel, next)) {
 		if p.Claimed, err = r.ownsServices(ctx, next); err != nil {
 			return p, err
 		}
@@ -156,6 +157,7 @@ func (r *operation) publish(ctx context.Context, next *sdk.Channel, stepErr erro
 		return err
 	}
 	r.allowAnyVersion(next)
+	r.setLacks(next)
 	return r.publishKeepingFence(ctx, next, note)
 }
 

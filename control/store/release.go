@@ -20,7 +20,7 @@ import (
 // stays on one colour.
 //
 // Before it publishes, Activate waits until each colour of each service has a process, so that a
-// misspelled service name cannot start a release. The error wraps a [RuleError] of rule S3 if
+// misspelled service name cannot start a release. The error wraps a [RuleError] with [S3] if
 // another channel has claimed one of the services.
 func (s *Store) Activate(ctx context.Context, channel string, release sdk.Release) (Doc, error) {
 	r, err := s.beginOperation(ctx, channel)
@@ -30,17 +30,12 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 	if !r.doc.IsActive() {
 		r.observe(ctx, nil)
 		r.roster.With(func(ro *roster.Roster) { ro.BeginRelease(r.doc.Revision + 1) })
-		if err := r.refuseUncoloured(); err != nil {
-			return r.doc, err
-		}
 		next, err := Activate(r.doc.Channel, release)
 		if err != nil {
 			return r.doc, err
 		}
-		if err := r.refuseSharedInterfaces(ctx); err != nil {
-			return r.doc, err
-		}
-		if err := s.claim(ctx, r.doc.Channel); err != nil {
+		next.Services = s.withChangingServices(next.Services)
+		if err := r.reserve(ctx, next); err != nil {
 			return r.doc, err
 		}
 		if err := r.awaitProcesses(ctx); err != nil { // nothing was published: give the claims back, so that another channel can have the services
@@ -95,6 +90,9 @@ func (s *Store) OpenDeployed(ctx context.Context, channel string, color sdk.Colo
 		if err := r.awaitOpenable(ctx, color, d); err != nil {
 			return r.doc, err
 		}
+		if err := r.announceDifferences(color); err != nil {
+			return r.doc, err
+		}
 		r.warnOfBacklog(color)
 		next, err := Register(r.doc.Channel, color)
 		if err == nil && !d.IsUnchanged {
@@ -127,6 +125,9 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 		return r.doc, err
 	}
 	if err := r.awaitNoFaults(ctx, share); err != nil {
+		return r.doc, err
+	}
+	if err := r.checkDifferences(ctx, next); err != nil {
 		return r.doc, err
 	}
 	if err := r.prepareFirstShare(ctx, next); err != nil {
@@ -348,6 +349,9 @@ func (s *Store) Finish(ctx context.Context, channel string) (Doc, error) {
 			return r.doc, err
 		}
 		next, err := Deactivate(r.doc.Channel)
+		if err == nil {
+			next.Services = r.remainingServices()
+		}
 		if err := r.publish(ctx, next, err, "finish: idle"); err != nil {
 			return r.doc, err
 		}

@@ -44,7 +44,7 @@ func (r *operation) awaitProcesses(ctx context.Context) error {
 // need returns the least number of processes that a colour of a service must have in this
 // operation.
 func (r *operation) need(service string, color sdk.Color) int {
-	if slices.Contains(r.unusedServices, service) {
+	if slices.Contains(r.unusedServices, service) || slices.Contains(r.cfg.changing, service) {
 		return 0
 	}
 	return r.Store.need(service, color)

@@ -21,6 +21,8 @@ type Status struct {
 	Faults       []Hold         `json:"faults,omitempty"`
 	Certificates []*Certificate `json:"certificates,omitempty"`
 	Unreadable   string         `json:"unreadable,omitempty"` // why the process reports could not be read
+	// Differences lists how the new code differs from the old code, while a release runs.
+	Differences []Difference `json:"differences,omitempty"`
 }
 
 // Expected returns the number of processes that have to converge: those that report and those
@@ -77,7 +79,7 @@ func (s *Store) StatusWith(ctx context.Context, channel string, reports []sdk.Re
 	if ix.Channels[channel] >= doc.Revision {
 		doc.Index = ix.Revision
 	}
-	st := &Status{Channel: doc.Channel, Hash: doc.Hash}
+	st := &Status{Channel: doc.Channel, Hash: doc.Hash, Differences: s.differences(doc.Channel, reports)}
 	if unreadable != nil {
 		st.Unreadable = unreadable.Error()
 	}

@@ -1,6 +1,8 @@
 package store
 
 import (
+	"slices"
+
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -260,7 +262,7 @@ func Check(prev, next *sdk.Channel, proof Proof) error {
 	if next.IsActive() && !prev.IsActive() && !proof.Claimed {
 		return refuse(S3, next, "its services are not claimed in the index")
 	}
-	if next.IsActive() && prev.IsActive() && !sameServices(prev, next) {
+	if next.IsActive() && prev.IsActive() && !sameServices(prev, next) && !isContinuation(prev, next, proof) {
 		return refuse(S3, next, "the services of an active channel cannot change")
 	}
 	for _, c := range sdk.Colors {
@@ -283,6 +285,12 @@ func checkLeave(prev, next *sdk.Channel, color sdk.Color, proof Proof) error {
 		return refuse(S2, next, "%s cannot leave: not every process of %s has converged at a revision in which %s is in", color, other, other)
 	}
 	return nil
+}
+
+// isContinuation reports whether next begins another release in the active channel, with additional
+// services that the channel has claimed.
+func isContinuation(prev, next *sdk.Channel, proof Proof) bool {
+	return proof.Claimed && next.Release.ID != prev.Release.ID && !slices.ContainsFunc(prev.Services, func(s string) bool { return !next.Has(s) })
 }
 
 func sameServices(a, b *sdk.Channel) bool {

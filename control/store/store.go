@@ -52,6 +52,7 @@ type config struct {
 	allowMixedVersions bool
 	allowNeutral       bool
 	replicas           map[string]int
+	changing           []string // see [WithChangingServices]
 	dead               map[string]bool
 	fence              int64
 	observers          []func(Event)

@@ -36,7 +36,7 @@ func Undo(cur, to *sdk.Channel) (*sdk.Channel, error) {
 	case cur.IsActive() && !to.IsActive():
 		return nil, refuse(Order, cur, "no release ran at revision %d: finish this one instead", to.Revision)
 	case !cur.IsActive() && to.IsActive():
-		return nil, refuse(Order, cur, "a release ran at revision %d: activate one instead", to.Revision)
+		return nil, refuse(Order, cur, "revision %d belongs to a release that is over; \"bluegreen rollback %s\" brings its old code back", to.Revision, cur.Name)
 	case !cur.IsActive():
 		next.Services = slices.Clone(to.Services)
 		return validated(next)
@@ -59,7 +59,7 @@ func undoStages(cur, to *sdk.Channel) error {
 		case is == sdk.Out && was != sdk.Out:
 			return refuse(S2, cur, "%s was out at revision %d: close it, so that its in-flight requests end first", c, to.Revision)
 		case was == sdk.Out && is != sdk.Out:
-			return refuse(S2, cur, "%s was in at revision %d: open it, for callers have to see it first", c, to.Revision)
+			return refuse(S2, cur, "%s was in at revision %d: open it, for callers have to see it first; if it has lost the old code, run \"bluegreen rollback %s\"", c, to.Revision, cur.Name)
 		case is == sdk.Registered && was > sdk.Registered:
 			if err := checkOtherFull(cur, c); err != nil {
 				return err

@@ -94,7 +94,7 @@ func TestUndoRefuses(t *testing.T) {
 		{"another channel", full, outsider, Order, "is of channel billing"},
 		{"deleted", idle, gone, Order, "was deleted"},
 		{"to idle", full, idle, Order, "finish this one"},
-		{"to active", idle, full, Order, "activate one"},
+		{"to active", idle, full, Order, "bluegreen rollback checkout"},
 		{"another release", full, other, Order, `release "another"`},
 		{"out", channel(share(0, 1), stages(sdk.Registered, sdk.Full)), channel(share(0, 1), stages(sdk.Out, sdk.Full)), S2, "blue was out"},
 		{"in", channel(share(0, 1), stages(sdk.Out, sdk.Full)), channel(share(0, 1), stages(sdk.Registered, sdk.Full)), S2, "blue was in"},

@@ -109,7 +109,7 @@ func (r *Roster) TooFew(ch *sdk.Channel, need func(service string, color sdk.Col
 		for _, c := range sdk.Colors {
 			of := sdk.Identity{Service: s, Color: c}
 			want, have := need(s, c), count[Key(of)]
-			if !Serves(ch, c) || have >= want {
+			if !Serves(ch, c) || !ch.HasOn(s, c) || have >= want {
 				continue
 			}
 			detail := fmt.Sprintf("%d of %d processes", have, want)

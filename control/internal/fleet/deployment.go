@@ -20,6 +20,8 @@ type Deployment struct {
 	Version  string
 	Like     sdk.Color
 	Warm     time.Duration
+	Versions map[string]string
+	Absent   []string
 	Old      map[string]bool // boot ids of the processes from before the deployment
 	// Shortage describes the missing processes of a service, or returns "" if there are enough.
 	Shortage func(service string, count, external int) string
@@ -51,10 +53,14 @@ func (r *Roster) Undeployed(ch *sdk.Channel, color sdk.Color, d Deployment, now 
 		}
 		count[id.Service]++
 		up, renewed := m.Up(now), slices.Contains(d.Services, id.Service)
-		switch {
+		switch want := d.Versions[id.Service]; {
+		case slices.Contains(d.Absent, id.Service):
+			blockers = append(blockers, Blocker{Outdated, id, "still runs, but this code does not have the service; stop it"})
+		case want != "" && id.Version != want:
+			blockers = append(blockers, Blocker{Outdated, id, fmt.Sprintf("is %q, not %q", id.Version, want)})
 		case renewed && d.Old[id.Boot]:
 			blockers = append(blockers, Blocker{Outdated, id, "has not been restarted yet"})
-		case d.Version != "" && (renewed || len(d.Services) == 0) && id.Version != d.Version:
+		case want == "" && d.Version != "" && (renewed || len(d.Services) == 0) && id.Version != d.Version:
 			blockers = append(blockers, Blocker{Outdated, id, fmt.Sprintf("is %q, not %q", id.Version, d.Version)})
 		case known && id.Version != first:
 			blockers = append(blockers, Blocker{Outdated, id, fmt.Sprintf("is %q, another process %q", id.Version, first)})
@@ -63,6 +69,9 @@ func (r *Roster) Undeployed(ch *sdk.Channel, color sdk.Color, d Deployment, now 
 		}
 	}
 	for _, svc := range ch.Services {
+		if slices.Contains(d.Absent, svc) {
+			continue
+		}
 		if detail := d.Shortage(svc, count[svc], external[svc]); detail != "" {
 			blockers = append(blockers, Blocker{Short, sdk.Identity{Service: svc, Color: color}, detail})
 			continue

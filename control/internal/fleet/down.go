@@ -24,7 +24,7 @@ func (r *Roster) Down(ch *sdk.Channel, color sdk.Color, need func(service string
 		if ch.Versions != nil && ch.Versions.Of(color) != nil {
 			_, wasUp = ch.Versions.Of(color)[service]
 		}
-		if wasUp && !isUp && isOtherUp && need(service, color) > 0 {
+		if wasUp && ch.HasOn(service, color) && !isUp && isOtherUp && need(service, color) > 0 {
 			blockers = append(blockers, Blocker{Down, sdk.Identity{Service: service, Color: color}, fmt.Sprintf("has no process; only %s has", color.Other())})
 		}
 	}

@@ -100,3 +100,20 @@ func DescribeSilentServices(ch *sdk.Channel, reports []sdk.Report) (lines []stri
 	}
 	return lines
 }
+
+// AbsentColors returns the service and the colour for each service of the channel that has processes
+// of the other colour only.
+func AbsentColors(ch *sdk.Channel, reports []sdk.Report) (absent []sdk.Identity) {
+	seen := map[string]bool{}
+	for i := range reports {
+		seen[Key(reports[i].Identity)] = true
+	}
+	for _, service := range ch.Services {
+		for _, c := range sdk.Colors {
+			if id := (sdk.Identity{Service: service, Color: c}); !seen[Key(id)] && seen[Key(sdk.Identity{Service: service, Color: c.Other()})] {
+				absent = append(absent, id)
+			}
+		}
+	}
+	return absent
+}
