@@ -29,27 +29,12 @@ func channelRisks(p *plan.Plan, e Estate) []Risk {
 	if e.Channel == nil {
 		return nil
 	}
-	var found []Risk
-	ch := e.Channel
-	if most := p.Caps.Services; most > 0 && len(ch.Services) > most {
-		found = append(found, Risk{"caps.services", fmt.Sprintf("the channel has %d services, at most %d are allowed: apply refuses", len(ch.Services), most), ""})
-	}
-	if ch.IsActive() {
-		found = append(found, Risk{"channel", "a release runs in it: apply refuses until it is over", ""})
+	found := serviceRisks(p, e)
+	if e.Channel.IsActive() {
+		found = append(found, Risk{"channel", "a release runs in it: apply refuses until it is over", "apply --wait 1h, or apply --replace if that release is aborted or paused"})
 	}
 	if e.HasGroups {
 		found = append(found, Risk{"ramp", fmt.Sprintf("with its first share, however small, %s gets the whole backlog of its consumer groups", p.First), "if bluegreen mq status shows one, pause before the ramp until the old code has worked it off"})
-	}
-	for _, service := range p.Deploy.Services {
-		if !ch.Has(service) {
-			found = append(found, Risk{"deploy.services", fmt.Sprintf("%s is not in the channel (%s): apply refuses", service, strings.Join(ch.Services, ", ")), ""})
-		}
-	}
-	for _, name := range sortedKeys(p.Replicas) {
-		service, _, _ := strings.Cut(name, "/")
-		if !ch.Has(service) {
-			found = append(found, Risk{"replicas." + name, fmt.Sprintf("service %s is not in the channel (%s)", service, strings.Join(ch.Services, ", ")), ""})
-		}
 	}
 	return found
 }
@@ -156,7 +141,8 @@ func loadRisks(p *plan.Plan, e Estate) []Risk {
 			stays, goes := n.Of(c), n.Of(c.Other())
 			switch {
 			case stays == 0 && known:
-				found = append(found, Risk{"", fmt.Sprintf("no %s process of %s reports: no process serves requests while %s is drained", c, service, c.Other()), ""})
+				found = append(found, Risk{"", fmt.Sprintf("no %s process of %s reports: no process serves requests while %s is drained", c, service, c.Other()),
+					fmt.Sprintf("start one with BLUE_GREEN_COLOR=%s, or take %s out of the channel", c, service)})
 			case stays > 0 && float64(stays+goes)/float64(stays) > overload:
 				found = append(found, Risk{"", fmt.Sprintf("while %s is drained, %d %s processes of %s serve what %d serve now: %.1f times the load of each", c.Other(), stays, c, service, stays+goes, float64(stays+goes)/float64(stays)),
 					"halves of the same size"})

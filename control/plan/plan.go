@@ -16,6 +16,12 @@ type Plan struct {
 	Note    string `yaml:"note,omitempty" json:"note,omitempty"`
 	// First is the colour that gets the new code first.
 	First sdk.Color `yaml:"first" json:"first"`
+	// Add lists the services that only the new code has. The channel gets them when the release
+	// begins, and loses them again if the release is given up.
+	Add []string `yaml:"add,omitempty" json:"add,omitempty" input:"name"`
+	// Remove lists the services that only the old code has. The channel loses them when the release
+	// is completed.
+	Remove []string `yaml:"remove,omitempty" json:"remove,omitempty" input:"name"`
 	// Replicas is the minimum number of processes of each colour of a service, by "service" or
 	// "service/colour". The default is 1. For a deployment, the default is the number of processes
 	// in the certificate.

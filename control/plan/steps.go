@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -10,16 +11,18 @@ import (
 // Phase is a part of a release.
 type Phase string
 
-// The phases, in their order. Restoring and Returning belong to a release that is given up.
+// The phases, in their order. Restoring and Returning belong to a release that is given up or rolled
+// back.
 const (
 	Draining    Phase = "draining"    // first loses its share and is closed
 	Deploying   Phase = "deploying"   // first gets the new code
 	Ramping     Phase = "ramping"     // first gets its share step by step
 	Verifying   Phase = "verifying"   // first has all traffic; second is closed
-	Redeploying Phase = "redeploying" // second gets the new code; an abort is no longer possible
+	Redeploying Phase = "redeploying" // second gets the new code; an abort needs its old processes
 	Balancing   Phase = "balancing"   // second gets its share back
 	Restoring   Phase = "restoring"   // first gets the old code back
 	Returning   Phase = "returning"   // first gets its share back, with the old code
+	Switching   Phase = "switching"   // in a rollback: second has the old code back and gets all traffic
 )
 
 // Kind is the operation of a step. Each operation can be repeated: it continues from the state in
@@ -35,6 +38,7 @@ const (
 	DeployTo Kind = "deploy"   // the colour gets code and warms up
 	Open     Kind = "open"     // register the colour, with share 0
 	Person   Kind = "person"   // manual deployment, or acceptance of the new code
+	Withdraw Kind = "withdraw" // all traffic leaves the colour at once, as in an abort
 	Finish   Kind = "finish"   // both colours full, 1:1; the channel is idle
 )
 
@@ -69,7 +73,7 @@ func (s Step) String() string {
 	switch s.Kind {
 	case Share:
 		return fmt.Sprintf("share blue=%d green=%d", s.Share.Blue, s.Share.Green)
-	case Promote, Close, Open:
+	case Promote, Close, Open, Withdraw:
 		return string(s.Kind) + " " + s.Color.String()
 	case DeployTo:
 		return "code on " + s.Color.String()
@@ -111,6 +115,19 @@ func (p *Plan) Return(deployed bool) []Step {
 	}
 	steps = append(steps, Step{Phase: Returning, Kind: Open, Color: p.First})
 	return p.gate(append(steps, p.balance(Returning, p.First)...))
+}
+
+// Rollback returns the steps that bring the old code back after second has lost it. They have no
+// gates and no holds.
+func (p *Plan) Rollback() []Step {
+	first, second := p.First, p.First.Other()
+	return slices.Concat(
+		[]Step{{Phase: Draining, Kind: Activate}, {Phase: Draining, Kind: Close, Color: second}},
+		p.Deploy.steps(Restoring, second),
+		[]Step{{Phase: Switching, Kind: Open, Color: second}, {Phase: Switching, Kind: Withdraw, Color: first}},
+		p.Deploy.steps(Restoring, first),
+		[]Step{{Phase: Returning, Kind: Open, Color: first}, {Phase: Returning, Kind: Share, Share: split(first, 50*basis)}, {Phase: Returning, Kind: Finish}},
+	)
 }
 
 // balance returns the steps that give a colour half of the traffic again.

@@ -41,6 +41,7 @@ func (p *Plan) Validate() error {
 	p.Ramp.validate(&v, "ramp", false, 100*basis)
 	p.Balance.validate(&v, "balance", false, 50*basis)
 	p.Deploy.validate(&v)
+	p.validateServices(&v)
 	p.validateHolds(&v)
 	for _, d := range []struct {
 		field string

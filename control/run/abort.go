@@ -53,7 +53,10 @@ func (r *Runner) finishAbort(ctx context.Context, rec *Record) (*Record, error) 
 			return rec, err
 		case in == Fail, in == GateBad:
 			return rec, fmt.Errorf("release of %s is %s: %w", rec.Channel, rec.State.Status, failure)
+		case in == tooLate:
+			return rec, errors.Join(failure, rec.take(ctx, r.store, Change{Input: in, By: r.by, Why: why}))
 		case in != "":
+			r.recordFacts(ctx, rec, in)
 			if err := rec.take(ctx, r.store, Change{Input: in, By: r.by, Why: why}); err != nil && !errors.Is(err, sdk.ErrConflict) {
 				return rec, err
 			}

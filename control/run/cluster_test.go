@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -150,11 +151,16 @@ func (w *testCluster) Deploy(_ context.Context, d Deployment) error {
 		version = "v1"
 	}
 	w.deploys = append(w.deploys, d.Color.String()+" "+version)
-	for _, svc := range d.Services {
+	for _, svc := range slices.Concat(d.Services, d.Remove) {
 		key := svc + "/" + d.Color.String()
-		if err := w.clients[key].Shutdown(context.Background()); err != nil {
-			return err
+		if old := w.clients[key]; old != nil {
+			if err := old.Shutdown(context.Background()); err != nil {
+				return err
+			}
+			delete(w.clients, key)
 		}
+	}
+	for _, svc := range d.Services {
 		w.start(svc, d.Color, version)
 	}
 	return nil

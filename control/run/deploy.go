@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,10 +22,17 @@ import (
 
 // Deployment describes one call of a [Deployer].
 type Deployment struct {
-	Channel  string    `json:"channel"`
-	Release  string    `json:"release"`
-	Color    sdk.Color `json:"color"`
-	Services []string  `json:"services"`
+	Channel string    `json:"channel"`
+	Release string    `json:"release"`
+	Color   sdk.Color `json:"color"`
+	// Services lists the services to deploy, including those of Add.
+	Services []string `json:"services"`
+	// Add lists the services that the previous code does not have, and Remove the services to stop.
+	// With Restore, they are the reverse of the plan's.
+	Add    []string `json:"add,omitempty"`
+	Remove []string `json:"remove,omitempty"`
+	// Versions has the versions to restore, for the services that have reported one.
+	Versions map[string]string `json:"versions,omitempty"`
 	// Stage is the stage of the plan; empty if the plan has no stages.
 	Stage string `json:"stage,omitempty"`
 	// Restore means that the deployment must install the code from before the release.
@@ -38,12 +47,23 @@ type Deployment struct {
 }
 
 // inBatches calls the deployer once. If the plan has batches, it calls the deployer once per batch,
-// each time after the processes of the previous batch are back.
+// each time after the processes of the previous batch are back. Services that come and go have a call
+// of their own before the batches.
 func inBatches(ctx context.Context, s *store.Store, deployer Deployer, d Deployment, p plan.Deploy) error {
 	if p.Batches == nil {
 		return deployer.Deploy(ctx, d)
 	}
-	n := store.Restart{Rule: *p.Batches, Warm: p.Warm, Services: p.Services}
+	if len(d.Add)+len(d.Remove) > 0 {
+		change := d
+		change.Services = d.Add
+		if err := deployer.Deploy(ctx, change); err != nil {
+			return err
+		}
+		if d.Services, d.Add, d.Remove = without(d.Services, d.Add), nil, nil; len(d.Services) == 0 {
+			return nil
+		}
+	}
+	n := store.Restart{Rule: *p.Batches, Warm: p.Warm, Services: d.Services}
 	if !d.Restore {
 		n.Version = p.Version
 	}
@@ -107,10 +127,15 @@ func (d Deployment) run(ctx context.Context, command string) error {
 	for i, p := range d.Processes {
 		lines[i] = p.String()
 	}
+	var versions []string
+	for _, service := range slices.Sorted(maps.Keys(d.Versions)) {
+		versions = append(versions, service+" "+d.Versions[service])
+	}
 	out, err := shell.Command{Line: command, Grace: deployGrace, Env: []string{
 		"BLUE_GREEN_CHANNEL=" + d.Channel, "BLUE_GREEN_RELEASE=" + d.Release, "BLUE_GREEN_COLOR=" + d.Color.String(),
 		"BLUE_GREEN_SERVICES=" + strings.Join(d.Services, " "), "BLUE_GREEN_RESTORE=" + restore,
 		"BLUE_GREEN_RELEASE_STAGE=" + d.Stage, "BLUE_GREEN_BATCH=" + strings.Join(lines, "\n"),
+		"BLUE_GREEN_ADD=" + strings.Join(d.Add, " "), "BLUE_GREEN_REMOVE=" + strings.Join(d.Remove, " "), "BLUE_GREEN_VERSIONS=" + strings.Join(versions, "\n"),
 		"BLUE_GREEN_FENCE=" + strconv.FormatInt(d.Fence, 10),
 	}}.Output(ctx)
 	if err != nil {

@@ -49,16 +49,19 @@ func wander(t *testing.T) wandered {
 		t.Fatal(err)
 	}
 	m := New(p)
-	all := append([]Input{Done, Fail, Elapsed, GateBad}, People...)
+	all := append([]Input{Done, Fail, Elapsed, GateBad, tooLate}, People...)
 	x := wandered{edges: map[edge][]Input{}, legal: map[plan.Phase][]Input{}}
 	seen := map[State]bool{}
 	for queue := []State{m.Begin()}; len(queue) > 0; queue = queue[1:] {
 		s := queue[0]
-		if seen[s] || s.Over() {
+		if seen[s] {
 			continue
 		}
 		seen[s] = true
-		phase := m.Step(s).Phase
+		var phase plan.Phase // none after the end
+		if !s.Over() {
+			phase = m.Step(s).Phase
+		}
 		for _, in := range all {
 			next, err := m.Next(s, in)
 			if err != nil {
@@ -109,7 +112,7 @@ func (x wandered) table() string {
 	}
 	b.WriteString("\n|---|" + strings.Repeat("---|", len(People)) + "\n")
 	for _, phase := range []plan.Phase{
-		plan.Draining, plan.Deploying, plan.Ramping, plan.Verifying, plan.Redeploying, plan.Balancing, plan.Restoring, plan.Returning,
+		plan.Draining, plan.Deploying, plan.Ramping, plan.Verifying, plan.Redeploying, plan.Balancing, plan.Restoring, plan.Switching, plan.Returning,
 	} {
 		fmt.Fprintf(&b, "| %s |", phase)
 		for _, in := range People {

@@ -100,7 +100,7 @@ func (r *Runner) before(ctx context.Context, rec *Record, doc *sdk.Channel) erro
 			return err
 		}
 	}
-	err := r.gates(ctx, rec, step.Before, r.subject(rec, doc.Services, takes), func() time.Time { return time.Time{} })
+	err := r.gates(ctx, rec, step.Before, r.subject(rec, doc, takes), func() time.Time { return time.Time{} })
 	if g, ok := err.(*GateError); ok { //nolint:errorlint // gates returns it as it is
 		g.Harmless = step.Phase == plan.Draining || doc.Share.Of(rec.plan.First) == 0 || g.headroom
 		return g
@@ -123,7 +123,7 @@ func takeover(step *plan.Step, doc *sdk.Channel) *gate.Takeover {
 	}
 	for _, c := range sdk.Colors {
 		if gate.Part(next, c) > gate.Part(doc.Share, c) {
-			return &gate.Takeover{Channel: doc.Name, Services: doc.Services, Color: c, Share: gate.Part(next, c)}
+			return &gate.Takeover{Channel: doc.Name, Services: without(doc.Services, doc.LackOf(c).Services), Color: c, Share: gate.Part(next, c)}
 		}
 	}
 	return nil
@@ -243,13 +243,17 @@ func (a *asked) take(answer gate.Answer) error {
 	return nil
 }
 
-func (r *Runner) subject(rec *Record, services []string, takes *gate.Takeover) gate.Subject {
+// subject returns what the gates of the step check. doc and takes may be nil.
+func (r *Runner) subject(rec *Record, doc *sdk.Channel, takes *gate.Takeover) gate.Subject {
 	step := rec.Step()
 	s := gate.Subject{
-		Channel: rec.Channel, Release: rec.plan.Release, Stage: rec.Stage, Services: services, Color: rec.plan.First, Step: step.String(), Takeover: takes,
+		Channel: rec.Channel, Release: rec.plan.Release, Stage: rec.Stage, Color: rec.plan.First, Step: step.String(), Takeover: takes,
 	}
 	if step.Kind == plan.Open {
 		s.Color = step.Color
+	}
+	if doc != nil {
+		s.Services = rec.servicesOn(doc, s.Color)
 	}
 	return s
 }

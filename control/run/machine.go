@@ -33,6 +33,8 @@ type State struct {
 	Back bool `json:"back,omitempty" yaml:"back,omitempty"`
 	// Deployed means that a deployment to the first colour has begun.
 	Deployed bool `json:"deployed,omitempty" yaml:"deployed,omitempty"`
+	// Rollback means that At counts the steps of [plan.Plan.Rollback]. They end with [GivenUp].
+	Rollback bool `json:"rollback,omitempty" yaml:"rollback,omitempty"`
 	// Was is the status before a pause.
 	Was Status `json:"was,omitempty" yaml:"was,omitempty"`
 	// Why is the reason for a failure or an abort.
@@ -51,6 +53,7 @@ const (
 	Fail    Input = "fail"     // the step or the abort could not be done
 	Elapsed Input = "elapsed"  // the step's hold time is over and its gates have passed
 	GateBad Input = "gate-bad" // a gate has failed
+	tooLate Input = "too-late" // the deployment has replaced the old code before the abort could end it
 )
 
 // Inputs from operators.
@@ -61,11 +64,12 @@ const (
 	Retry    Input = "retry" // repeat the failed step; after an abort: start again from the deployment
 	Abort    Input = "abort"
 	GiveUp   Input = "give-up"  // after an abort, or after a failed step of draining: return to the old code
+	Rollback Input = "rollback" // when it is too late for an abort: deploy the old code again
 	Override Input = "override" // continue without a gate, see [Runner.Override]
 )
 
 // People lists the inputs that [Runner.Say] accepts from operators.
-var People = []Input{Continue, Pause, Resume, Retry, Abort, GiveUp}
+var People = []Input{Continue, Pause, Resume, Retry, Abort, GiveUp, Rollback}
 
 // ErrIllegal is wrapped by the error for an input that the present state does not accept.
 var ErrIllegal = errors.New("not possible now")
@@ -82,8 +86,12 @@ func New(p *plan.Plan) *Machine { return &Machine{plan: p, steps: p.Steps()} }
 // Begin returns the first state of a release.
 func (m *Machine) Begin() State { return State{Status: Running} }
 
-// Steps returns the steps of the plan, or those of the way back if the state is on it.
+// Steps returns the steps of the plan, or those of the way back or the rollback if the state is in
+// one of them.
 func (m *Machine) Steps(s State) []plan.Step {
+	if s.Rollback {
+		return m.plan.Rollback()
+	}
 	if s.Back {
 		return m.plan.Return(s.Deployed)
 	}
@@ -96,10 +104,10 @@ func (m *Machine) Step(s State) plan.Step { return m.Steps(s)[s.At] }
 // Fences reports whether the work for the state must write its fence into the channel's document
 // even if the document needs no other change. Without the fence, a runner that was suspended in an
 // earlier step could still publish. The way back needs the fence as well: when it begins, another
-// runner may still take the colour out.
+// runner may still take the colour out. So do a rollback and a release that replaces another one.
 func (m *Machine) Fences(s State) bool {
 	kind := m.Step(s).Kind
-	return s.Status == Aborting || kind == plan.Finish || s.Back && kind == plan.Open
+	return s.Status == Aborting || kind == plan.Finish || s.Back && kind == plan.Open || s.Deployed && kind == plan.Activate
 }
 
 // Next returns the state after an input. If the state does not accept the input, the error wraps
@@ -108,8 +116,15 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 	refuse := func(format string, args ...any) (State, error) {
 		return s, fmt.Errorf("%s: %w: %s", in, ErrIllegal, fmt.Sprintf(format, args...))
 	}
-	if s.Over() {
-		return refuse("the release is %s", s.Status)
+	switch {
+	case in == Rollback:
+		return m.rollback(s, refuse)
+	case in == Abort && s.Status == Completed:
+		return refuse("the release is completed; \"bluegreen rollback %s\" brings the old code back", m.plan.Channel)
+	case s.Over():
+		return refuse("the release is %s", s.StatusText())
+	case s.Rollback && (in == Abort || in == GateBad || in == GiveUp):
+		return refuse("the release is being rolled back; retry a failed step, or replace the release by a new plan")
 	}
 	switch in {
 	case Done:
@@ -122,6 +137,12 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 			s.Status = Failed
 		}
 		return s, nil // the runner retries an abort
+	case tooLate:
+		if s.Status != Aborting || m.Step(s).Phase != plan.Redeploying {
+			return refuse("no deployment is being aborted")
+		}
+		s.Status = Failed
+		return s, nil
 	case Elapsed:
 		if s.Status != Holding {
 			return refuse("the release is %s", s.Status)
@@ -197,7 +218,7 @@ func (m *Machine) advance(s State) State {
 	s.Status, s.Why = Running, ""
 	if s.At == len(m.Steps(s)) {
 		s.Status = Completed
-		if s.Back {
+		if s.Back || s.Rollback {
 			s.Status = GivenUp
 		}
 		return s
@@ -221,7 +242,8 @@ func (m *Machine) retry(s State, refuse refusal) (State, error) {
 	return refuse("the release is %s", s.Status)
 }
 
-// abort accepts an abort until the second colour gets new code, and on the way back.
+// abort accepts an abort until the second colour has the new code, and on the way back. While that
+// colour is being deployed, [Record.CheckAbort] must agree.
 func (m *Machine) abort(s State, in Input, refuse refusal) (State, error) {
 	switch {
 	case s.Status == Aborting || s.Status == Aborted:
@@ -230,7 +252,7 @@ func (m *Machine) abort(s State, in Input, refuse refusal) (State, error) {
 		return refuse("the release is %s", s.Status)
 	}
 	switch step := m.Step(s); {
-	case step.Kind == plan.Activate: // the channel has not changed yet
+	case step.Kind == plan.Activate && !s.Deployed: // the channel has not changed yet
 		back := State{Status: Running, Back: true}
 		back.At = len(m.Steps(back)) - 1
 		return back, nil
@@ -240,12 +262,11 @@ func (m *Machine) abort(s State, in Input, refuse refusal) (State, error) {
 		return s, nil
 	case step.Phase == plan.Returning && step.Kind == plan.Finish:
 		return refuse("both colours have the old code")
-	case step.Phase == plan.Redeploying, step.Phase == plan.Balancing:
-		if in == GateBad {
-			s.Status = Failed
-			return s, nil
-		}
-		return refuse("the deployment of %s has begun; finish this release, then release the old version", m.plan.First.Other())
+	case in == GateBad && (step.Phase == plan.Redeploying || step.Phase == plan.Balancing):
+		s.Status = Failed
+		return s, nil
+	case step.Phase == plan.Balancing:
+		return refuse("%s has the new code too; \"bluegreen rollback %s\" deploys the old code again", m.plan.First.Other(), m.plan.Channel)
 	}
 	return State{Status: Aborting, At: s.At, Back: s.Back, Deployed: s.Deployed}, nil
 }

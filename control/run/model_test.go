@@ -97,6 +97,8 @@ func publish(m *Machine, s State, ch *sdk.Channel, r rules) (*sdk.Channel, error
 		case ch.Stage.Of(c) == sdk.Registered:
 			return store.TakeOut(ch, c)
 		}
+	case plan.Withdraw:
+		return publishAbort(ch, c, r)
 	case plan.Open:
 		if ch.Stage.Of(c) == sdk.Out {
 			return store.Register(ch, c)
@@ -140,6 +142,10 @@ func (w modelState) steps(m *Machine, r rules) ([]modelState, error) {
 		if s, ok := m.take(w.state, in, r); ok {
 			next = append(next, w.write(s))
 		}
+	}
+	// All runners of an abort see that the old code is gone, so none of them opens its colour.
+	if s, ok := m.take(w.state, tooLate, r); ok && !w.runners[0].busy && !w.runners[1].busy && !serving(w.channel.document(), m.plan.First.Other()) {
+		next = append(next, w.write(s))
 	}
 	for i := range w.runners {
 		if !w.runners[i].busy {
@@ -283,6 +289,7 @@ func lessRunner(a, b runner) bool {
 	return cmp.Or(
 		compareBool(a.busy, b.busy), cmp.Compare(a.rev, b.rev), cmp.Compare(a.state.Status, b.state.Status),
 		cmp.Compare(a.state.At, b.state.At), compareBool(a.state.Back, b.state.Back), compareBool(a.state.Deployed, b.state.Deployed),
+		compareBool(a.state.Rollback, b.state.Rollback),
 	) < 0
 }
 

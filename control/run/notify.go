@@ -129,7 +129,7 @@ func events(c Change) []plan.Event {
 		} else {
 			all = append(all, plan.StepEnded)
 		}
-	case Fail:
+	case Fail, tooLate:
 		if c.Status != Failed {
 			return nil // the runner retries an abort every few seconds
 		}

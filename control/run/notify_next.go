@@ -17,6 +17,7 @@ var choices = []struct {
 	{Retry, "to try again"},
 	{Abort, "to return to the old code"},
 	{GiveUp, "to end with the old code"},
+	{Rollback, "to deploy the old code again"},
 }
 
 // nextAction returns what an operator can do after a change. It returns "" if the release needs no

@@ -43,7 +43,7 @@ func TestFreezeInEveryPhase(t *testing.T) {
 	for length, stride := range map[time.Duration]int{20 * time.Second: soak.Pick(4, 1), outageLimit - 30*time.Second: soak.Pick(13, 1)} {
 		t.Run(fmt.Sprint(length), func(t *testing.T) {
 			t.Parallel()
-			for n, hasFrozen := 0, true; hasFrozen && !t.Failed(); n += stride {
+			for n, hasFrozen := 1, true; hasFrozen && !t.Failed(); n += stride { // write 1 stores the release
 				inCluster(t, func(t *testing.T, w *testCluster) {
 					b := &freezingBackend{backend: w.backend}
 					w.backend.afterWrites(n, func() { b.freeze(length) })

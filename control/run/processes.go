@@ -56,6 +56,8 @@ func openedCode(rec *Record) store.Deployment {
 	switch step := rec.Step(); {
 	case step.Phase == plan.Ramping:
 		return store.Deployment{Services: rec.plan.Deploy.Services, Version: rec.plan.Deploy.Version}
+	case step.Phase == plan.Switching:
+		return store.Deployment{Versions: rec.Facts.Before}
 	case rec.State.Back && !rec.State.Deployed:
 		return store.Deployment{IsUnchanged: true}
 	default:

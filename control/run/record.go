@@ -43,6 +43,11 @@ type Record struct {
 	Log   []Change `yaml:"log,omitempty" json:"log,omitempty"`
 	// Overrides lists the gates that operators have disabled for the present step.
 	Overrides []Overridden `yaml:"overrides,omitempty" json:"overrides,omitempty"`
+	// Began is the time at which the release began. It is zero in records of earlier versions.
+	Began time.Time `yaml:"began,omitempty" json:"began,omitzero"`
+	// Replaces is nil unless the release has begun with [Runner.Replace] in an active channel.
+	Replaces *Replaced `yaml:"replaces,omitempty" json:"replaces,omitempty"`
+	Facts    Facts     `yaml:"facts,omitempty" json:"facts,omitzero"`
 
 	text    string
 	plan    *plan.Plan
@@ -87,6 +92,7 @@ const maxFirstRecord = 248 << 10
 
 // checkRoom returns an error if the record of a new release is too large.
 func (r *Record) checkRoom() error {
+	r.APIVersion = r.format()
 	text, err := sdk.Render(r)
 	if errors.Is(err, sdk.ErrTooLarge) || len(text) > maxFirstRecord {
 		return fmt.Errorf("plan: %w: with the state of its release, it exceeds the limit of %s; shorten it", sdk.ErrTooLarge, value.Size(maxFirstRecord))
@@ -140,8 +146,9 @@ func (r *Record) Step() plan.Step {
 	return steps[min(r.State.At, len(steps)-1)]
 }
 
-// MayBegin reports whether the time windows of the plan allow a step to begin.
-func (r *Record) MayBegin(at time.Time) bool { return r.plan.Caps.Open(at) }
+// MayBegin reports whether the time windows of the plan allow a step to begin. A rollback may always
+// begin.
+func (r *Record) MayBegin(at time.Time) bool { return r.State.Rollback || r.plan.Caps.Open(at) }
 
 // load reads a channel's release. It returns known if the document has not changed.
 func load(ctx context.Context, s *store.Store, channel string, known *Record) (*Record, error) {
@@ -155,18 +162,41 @@ func load(ctx context.Context, s *store.Store, channel string, known *Record) (*
 	if known != nil && known.text == text {
 		return known, nil
 	}
+	return parseRecord(channel, text)
+}
+
+func parseRecord(channel, text string) (*Record, error) {
 	r := &Record{text: text}
 	if err := yaml.Unmarshal([]byte(text), r); err != nil {
 		return nil, fmt.Errorf("release of %s: %w", channel, err)
 	}
-	if r.plan, err = plan.ParseStage(r.Plan, r.Stage); err != nil {
+	p, err := plan.ParseStage(r.Plan, r.Stage)
+	if err != nil {
 		return nil, fmt.Errorf("release of %s: its plan: %w", channel, err)
 	}
-	r.machine = New(r.plan)
-	if n := len(r.Machine().Steps(r.State)); r.APIVersion != sdk.APIVersion || r.State.At < 0 || r.State.At > n || (r.State.At == n && !r.State.Over()) {
+	r.setPlan(p)
+	if n := len(r.Machine().Steps(r.State)); r.APIVersion != r.format() || r.State.At < 0 || r.State.At > n || (r.State.At == n && !r.State.Over()) {
 		return nil, fmt.Errorf("release of %s: %w: step %d of %d, apiVersion %q", channel, sdk.ErrInvalidDocument, r.State.At, n, r.APIVersion)
 	}
 	return r, nil
+}
+
+// setPlan sets the plan that the release executes. A release that replaces another one begins with
+// the colour that is drained, and does not give it a share before its deployment.
+func (r *Record) setPlan(p *plan.Plan) {
+	if r.Replaces != nil {
+		p.First, p.Drain = r.Replaces.First, plan.Ramp{}
+	}
+	r.plan, r.machine = p, New(p)
+}
+
+// format returns the apiVersion of the record. While the steps are not those of the plan's text, it
+// is one that earlier runners refuse: they would execute the wrong steps.
+func (r *Record) format() string {
+	if (r.State.Rollback || r.Replaces != nil) && !r.State.Over() {
+		return sdk.APIVersion + ".1"
+	}
+	return sdk.APIVersion
 }
 
 // replace writes the record. It returns an error if the stored document has changed since the
@@ -184,15 +214,24 @@ func (r *Record) replace(ctx context.Context, s *store.Store) error {
 	return nil
 }
 
-// render drops the oldest changes until the document fits the size limit: a long log must not stop
-// a release.
+// render drops the differences, the oldest changes and then all facts until the document fits the
+// size limit: a long record must not stop a release.
 func (r *Record) render() (string, error) {
+	r.APIVersion = r.format()
 	for {
 		text, err := sdk.Render(r)
-		if !errors.Is(err, sdk.ErrTooLarge) || len(r.Log) <= 1 {
+		switch {
+		case !errors.Is(err, sdk.ErrTooLarge):
+			return text, err
+		case r.Facts.Differences != nil:
+			r.Facts.Differences = nil
+		case len(r.Log) > 1:
+			r.Log = r.Log[len(r.Log)/4+1:]
+		case r.Facts.Before != nil || r.Facts.After != nil || r.Facts.Drains != nil:
+			r.Facts = Facts{}
+		default:
 			return text, err
 		}
-		r.Log = r.Log[len(r.Log)/4+1:]
 	}
 }
 
@@ -205,7 +244,7 @@ func (r *Record) take(ctx context.Context, s *store.Store, c Change) error {
 	}
 	c.Why, c.Health = cut(c.Why), cut(c.Health)
 	switch in {
-	case Fail, GateBad, Abort:
+	case Fail, GateBad, tooLate, Abort, Rollback:
 		next.Why = c.Why
 	}
 	doc, err := s.Document(ctx, r.Channel)
@@ -213,7 +252,7 @@ func (r *Record) take(ctx context.Context, s *store.Store, c Change) error {
 		return err
 	}
 	changed := *r
-	if next.At != r.State.At || next.Back != r.State.Back || next.Status == Aborting {
+	if next.At != r.State.At || next.Back != r.State.Back || in == Rollback || next.Status == Aborting {
 		changed.Overrides = nil
 	}
 	changed.State = next

@@ -7,12 +7,10 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -39,6 +37,7 @@ type Runner struct {
 	log       *slog.Logger
 	panel     string // see [WithPanelURL]
 	decided   int64
+	failsFast bool   // see [WithFailFast]
 	id        string // of the heartbeats, in [Runner.Run]
 	claim     *ownClaim
 }
@@ -63,6 +62,10 @@ func WithPoll(d time.Duration) Option { return optionFunc(func(r *Runner) { r.po
 
 // WithObserver sets a function that is called with each change that this runner makes or reads.
 func WithObserver(f func(Change)) Option { return optionFunc(func(r *Runner) { r.observe = f }) }
+
+// WithFailFast makes [Runner.Run] return when the release is aborted or has failed, instead of
+// waiting for an operator.
+func WithFailFast(on bool) Option { return optionFunc(func(r *Runner) { r.failsFast = on }) }
 
 const (
 	// outageLimit is how long a runner waits for an unavailable backend.
@@ -98,62 +101,6 @@ func (r *Runner) withOutageRetries() *Runner {
 	return &p
 }
 
-// Begin stores a new release at its first step. The text is the content of a plan file. The error
-// wraps [ErrRuns] if the channel's last release is not over.
-func (r *Runner) Begin(ctx context.Context, text string) (*Record, error) {
-	return r.BeginStage(ctx, text, "")
-}
-
-// BeginStage is like [Runner.Begin], for one stage of a plan. It does not check the previous stage,
-// which is in another store: see [Record.Passed].
-func (r *Runner) BeginStage(ctx context.Context, text, stage string) (*Record, error) {
-	p, err := plan.ParseStage(text, stage)
-	if err != nil {
-		return nil, err
-	}
-	doc, err := r.store.Document(ctx, p.Channel)
-	if err != nil {
-		return nil, err
-	}
-	if most := p.Caps.Services; most > 0 && len(doc.Services) > most {
-		return nil, fmt.Errorf("plan: caps.services: channel %s has %d services, at most %d are allowed", p.Channel, len(doc.Services), most)
-	}
-	for _, svc := range p.Deploy.Services {
-		if !doc.Has(svc) {
-			return nil, fmt.Errorf("plan: deploy.services: %s is not in channel %s (%s)", svc, p.Channel, strings.Join(doc.Services, ", "))
-		}
-	}
-	last, err := load(ctx, r.store, p.Channel, nil)
-	old := ""
-	switch {
-	case errors.Is(err, ErrNoRelease):
-	case err != nil:
-		return nil, err
-	case !last.State.Over():
-		return nil, fmt.Errorf("channel %s: %w: %s", p.Channel, ErrRuns, last.plan.Release)
-	case last.plan.Release == p.Release:
-		return nil, fmt.Errorf("channel %s: release %s is over (%s): a release has a name of its own", p.Channel, p.Release, last.State.Status)
-	default:
-		old = last.text
-	}
-	if doc.IsActive() {
-		return nil, fmt.Errorf("channel %s: %w: it was activated by hand; finish that first", p.Channel, ErrRuns)
-	}
-	now := time.Now().UTC().Truncate(time.Millisecond)
-	rec := &Record{
-		APIVersion: sdk.APIVersion, Channel: p.Channel, Revision: doc.Release.Fence + 1, Base: doc.Revision, Since: now, Plan: text, Stage: stage, plan: p, machine: New(p), text: old,
-	}
-	if last != nil {
-		rec.Revision = max(rec.Revision, last.Revision+1)
-	}
-	rec.State = rec.machine.Begin()
-	rec.Log = []Change{{Revision: rec.Revision, At: now, By: r.by, Input: begin, Why: p.Note, Step: rec.Step().String(), Status: rec.State.Status}}
-	if err := rec.checkRoom(); err != nil {
-		return nil, err
-	}
-	return rec, rec.replace(ctx, r.store)
-}
-
 // Get returns the channel's release. The error wraps [ErrNoRelease] if the channel never had one.
 func (r *Runner) Get(ctx context.Context, channel string) (*Record, error) {
 	return load(ctx, r.store, channel, nil)
@@ -173,6 +120,15 @@ func (r *Runner) Say(ctx context.Context, channel string, in Input, why string) 
 		if err := rec.movedSince(r.decided, in); err != nil {
 			return rec, err
 		}
+		switch {
+		case in == Rollback:
+			err = r.reserveForRollback(ctx, rec)
+		case in == Abort && slices.Contains(rec.Legal(), Abort):
+			err = r.checkAbort(ctx, rec)
+		}
+		if err != nil {
+			return rec, err
+		}
 		if err = rec.take(ctx, r.store, Change{Input: in, By: r.by, Why: why}); !errors.Is(err, sdk.ErrConflict) {
 			return rec, err
 		}
@@ -181,7 +137,7 @@ func (r *Runner) Say(ctx context.Context, channel string, in Input, why string) 
 
 // Run executes the channel's release until it is over. Where a decision is needed, it waits for an
 // operator. To stop it, cancel ctx. A later call, in this process or another one, continues at the
-// same place.
+// same place. The error wraps [sdk.ErrConflict] if another release replaces this one.
 func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 	r = r.withOutageRetries()
 	alive := r.beat(ctx, channel)
@@ -192,14 +148,18 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 	notifier := &notifier{log: r.log, panel: r.panel}
 	defer notifier.close()
 	for {
-		var err error
-		if rec, err = load(ctx, r.store, channel, rec); err != nil {
+		next, err := load(ctx, r.store, channel, rec)
+		if err != nil {
 			return nil, err
 		}
+		if rec != nil && next.Replaces != nil && next.Replaces.Release == rec.Release() {
+			return rec, fmt.Errorf("channel %s: release %s was replaced by %s: %w", channel, rec.Release(), next.Release(), sdk.ErrConflict)
+		}
+		rec = next
 		alive.read(rec)
 		seen = r.reportChanges(rec, seen)
 		notifier.notifyChanges(rec)
-		if rec.State.Over() {
+		if status := rec.State.Status; rec.State.Over() || r.failsFast && (status == Failed || status == Aborted) {
 			return rec, nil
 		}
 		health := r.newHealthWatch(rec)
@@ -215,6 +175,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 				return rec, err
 			}
 		}
+		r.recordFacts(ctx, rec, in)
 		if err := rec.take(ctx, r.store, Change{Input: in, By: r.by, Why: why, Health: health.lastVerdict()}); err != nil && !errors.Is(err, sdk.ErrConflict) {
 			return rec, err
 		}
@@ -278,6 +239,8 @@ func (r *Runner) watched(ctx context.Context, rec *Record, then Input, f func(co
 				return r.fenced(ctx, rec, err)
 			case errors.Is(err, sdk.ErrConflict): // another runner or an operator was faster; the next call of do detects which
 				return "", "", r.pause(ctx, r.poll)
+			case errors.Is(err, ErrIllegal) && rec.State.Status == Aborting:
+				return tooLate, err.Error(), nil
 			case err != nil:
 				if g, isGate := errors.AsType[*GateError](err); isGate && !g.Harmless {
 					return GateBad, err.Error(), nil

@@ -118,6 +118,9 @@ func TestAbortAfterEachWrite(t *testing.T) {
 				if c.Status == Aborted {
 					aborted <- nil
 				}
+				if c.Input == tooLate { // the deployment was faster
+					_, _ = w.runner().Say(t.Context(), "checkout", Rollback, "") // checkEnd shows the result
+				}
 			}))
 			if _, err := r.Begin(t.Context(), shopPlan); err != nil {
 				t.Fatal(err)

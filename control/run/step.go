@@ -13,7 +13,7 @@ import (
 // at returns the store with the record's fence and the limits of its plan.
 func (r *Runner) at(rec *Record) *store.Store {
 	w := rec.plan.Waits
-	opts := []store.Option{store.WithFence(rec.Revision), store.WithAuthor(r.by), store.WithNote(rec.plan.Release)}
+	opts := []store.Option{store.WithFence(rec.Revision), store.WithAuthor(r.by), store.WithNote(rec.plan.Release), store.WithChangingServices(rec.changingServices()...)}
 	if rec.plan.Replicas != nil {
 		opts = append(opts, store.WithReplicas(rec.plan.Replicas))
 	}
@@ -49,10 +49,7 @@ func (r *Runner) do(ctx context.Context, rec *Record) error {
 	}
 	switch step.Kind {
 	case plan.Activate:
-		// Do not wait for requests from before the release here: they end while the first colour is
-		// closed. Until then both colours run the same code, and none is out.
-		s = s.With(store.WithSettle(0))
-		_, err = s.Activate(ctx, channel, sdk.Release{ID: rec.plan.Release, Stable: rec.plan.First.Other(), Jitter: sdk.Duration(rec.plan.Jitter)})
+		err = r.activate(ctx, s, rec)
 	case plan.Share:
 		if doc.Share == step.Share {
 			_, err = s.WaitConverged(ctx, channel, 0)
@@ -72,6 +69,8 @@ func (r *Runner) do(ctx context.Context, rec *Record) error {
 		}
 	case plan.Person:
 		err = s.WaitFaultless(ctx, channel)
+	case plan.Withdraw:
+		_, err = s.Abort(ctx, channel, step.Color, false)
 	case plan.DeployTo:
 		if err = s.WaitFaultless(ctx, channel); err == nil {
 			err = r.deploy(ctx, s, rec, doc.Channel)
@@ -84,6 +83,26 @@ func (r *Runner) do(ctx context.Context, rec *Record) error {
 	return err
 }
 
+// activate begins the release or its rollback. If it takes over an active channel, it fences off the
+// previous runner and waits until the deployment of that runner has ended.
+func (r *Runner) activate(ctx context.Context, s *store.Store, rec *Record) error {
+	// Do not wait for requests from before the release here: they end while the first colour is
+	// closed. Until then both colours run the same code, and none is out.
+	s = s.With(store.WithSettle(0))
+	release := sdk.Release{ID: rec.plan.Release, Stable: rec.plan.First.Other(), Jitter: sdk.Duration(rec.plan.Jitter)}
+	if !rec.machine.Fences(rec.State) {
+		_, err := s.Activate(ctx, rec.Channel, release)
+		return err
+	}
+	if rec.State.Rollback {
+		release.ID += "-rollback"
+	}
+	if _, err := s.Reactivate(ctx, rec.Channel, release); err != nil {
+		return err
+	}
+	return r.awaitDeploymentEnded(ctx, rec.Channel)
+}
+
 // abort moves all traffic to the colour with the old code. If that colour is out, abort opens it
 // first.
 func (r *Runner) abort(ctx context.Context, rec *Record) error {
@@ -93,6 +112,9 @@ func (r *Runner) abort(ctx context.Context, rec *Record) error {
 		return err
 	}
 	if doc.Stage.Of(first.Other()) == sdk.Out {
+		if err := r.stopRedeployment(ctx, rec); err != nil {
+			return err
+		}
 		if _, err := s.OpenDeployed(ctx, rec.Channel, first.Other(), store.Deployment{IsUnchanged: true}); err != nil {
 			return err
 		}
@@ -115,14 +137,7 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 	if doc.Stage.Of(step.Color) != sdk.Out {
 		return fmt.Errorf("%s is %s: %w", step.Color, doc.Stage.Of(step.Color), store.ErrNotDrained)
 	}
-	services := rec.plan.Deploy.Services
-	if len(services) == 0 {
-		services = doc.Services
-	}
-	d := Deployment{
-		Channel: rec.Channel, Release: rec.plan.Release, Color: step.Color, Services: services, Stage: rec.Stage,
-		Restore: step.Phase == plan.Restoring, Fence: rec.Revision,
-	}
+	d := rec.deployment(doc)
 	deployer := r.deployer
 	if deployer == nil {
 		deployer = byPlan(rec.plan.Deploy)
@@ -143,13 +158,6 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 	if !began.IsZero() {
 		s = s.With(store.WithTimeout(max(0, limit-time.Since(began))))
 	}
-	want := store.Deployment{Warm: rec.plan.Deploy.Warm, Version: rec.plan.Deploy.Version, Services: services}
-	if step.Phase != plan.Deploying { // both colours must run the same version
-		want.Like, want.Version = step.Color.Other(), ""
-	}
-	if d.Restore { // a service that still has the old code needs no new processes
-		want.Services = nil
-	}
-	_, err = s.WaitDeployed(ctx, rec.Channel, step.Color, want)
+	_, err = s.WaitDeployed(ctx, rec.Channel, step.Color, rec.target(d))
 	return err
 }

@@ -24,6 +24,9 @@ func (t StepTime) Total() time.Duration { return t.Processes + t.Deployment + t.
 func (r *Record) Times() (times []StepTime) {
 	for i := 1; i < len(r.Log); i++ {
 		before, now := r.Log[i-1], r.Log[i]
+		if before.Status == Completed {
+			continue // the time until a rollback belongs to no step
+		}
 		if len(times) == 0 || times[len(times)-1].Step != now.Step {
 			times = append(times, StepTime{Step: now.Step})
 		}

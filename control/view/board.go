@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
@@ -43,6 +44,15 @@ func (b *Board) Verdict() string {
 		return b.Release.LastVerdict()
 	}
 	return ""
+}
+
+// Legal returns the inputs that an operator may give now. Unlike [run.Record.Legal], it considers
+// the processes.
+func (b *Board) Legal() []run.Input {
+	if b.Release == nil {
+		return nil
+	}
+	return slices.DeleteFunc(b.Release.Legal(), func(in run.Input) bool { return in == run.Abort && b.Release.CheckAbort(b.Status) != nil })
 }
 
 // Watcher reads the state of one channel repeatedly. It must be used by one goroutine only.

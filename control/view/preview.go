@@ -21,7 +21,7 @@ func PreviewData(ctx context.Context, s *store.Store, channel string) (foresight
 	if err != nil {
 		return e, nil, err
 	}
-	e.Channel = doc.Channel
+	e.Channel, e.Owners = doc.Channel, ix.Owners
 	reports, err := s.Agents(ctx)
 	if err != nil {
 		return e, nil, err

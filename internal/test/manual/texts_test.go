@@ -65,6 +65,8 @@ var sections = []section{
 		"release":    {"name of the release; a new one each time", required, "2026-11-21-a", nil},
 		"note":       {"text for the history", nil, "ticket-7", nil},
 		"first":      {"the colour that gets the new code first", required, "blue", colors},
+		"add":        {"services that only the new code has", nil, "[points]", nil},
+		"remove":     {"services that only the old code has", nil, "[coupons]", nil},
 		"replicas":   {"least number of processes for each colour, by service or service/colour", "1; after a deployment as many as were drained", "{order: 4, payment/blue: 2}", nil},
 		"drain":      {"shares of the first colour while it is drained, falling", nil, "{steps: [25]}", nil},
 		"deploy":     {"how new code is deployed", perStage, "{command: ./deploy.sh}", nil},

@@ -1,0 +1,188 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// archivePrefix + channel is the ID of the document that lists the earlier releases of a channel.
+// Their records are in documents with the suffix ":" and a number. The numbers are used in turn.
+const archivePrefix = "bluegreen.releases."
+
+// maxReleases is the number of releases that a channel keeps, including the last one.
+const maxReleases = 50
+
+// Results of a release in a [Summary], in addition to the values of [Status].
+const (
+	rolledBack = "rolled back"
+	replaced   = "replaced"
+)
+
+// Summary is one line in the list of a channel's releases.
+type Summary struct {
+	Release string `yaml:"release" json:"release"`
+	Stage   string `yaml:"stage,omitempty" json:"stage,omitempty"`
+	// Result is [State.StatusText], or "replaced".
+	Result string    `yaml:"result" json:"result"`
+	By     string    `yaml:"by" json:"by"` // the operator that has begun it
+	Began  time.Time `yaml:"began" json:"began"`
+	Ended  time.Time `yaml:"ended,omitempty" json:"ended,omitzero"` // zero: it has not ended
+	// Why is the reason for the last abort or rollback. Without one, it is the note of the plan.
+	Why string `yaml:"why,omitempty" json:"why,omitempty"`
+}
+
+// Summary returns the summary of the release.
+func (r *Record) Summary() Summary {
+	s := Summary{Release: r.Release(), Stage: r.Stage, Result: r.State.StatusText(), Began: r.Began, Why: cut(r.plan.Note)}
+	if r.State.Over() {
+		s.Ended = r.Since
+	}
+	for i, c := range r.Log {
+		if i == 0 && s.Began.IsZero() {
+			s.Began = c.At
+		}
+		switch c.Input {
+		case begin:
+			s.By = c.By
+		case Abort, GateBad, Rollback:
+			s.Why = cmp.Or(c.Why, s.Why)
+		case replace:
+			s.Result, s.Ended = replaced, c.At
+		}
+	}
+	return s
+}
+
+// replace is the input of the last change in the log of a release that another one has replaced.
+const replace Input = "replace"
+
+// archiveList is the document that lists the earlier releases, oldest first.
+type archiveList struct {
+	APIVersion string         `yaml:"apiVersion"`
+	Channel    string         `yaml:"channel"`
+	Releases   []archiveEntry `yaml:"releases"`
+}
+
+type archiveEntry struct {
+	Summary `yaml:",inline"`
+
+	Slot int `yaml:"slot"` // the number of the document with the record
+}
+
+func (s Summary) isSameRelease(other Summary) bool {
+	return s.Release == other.Release && s.Began.Equal(other.Began)
+}
+
+// with returns the list with a release as its newest entry. The release takes the slot of its own
+// earlier entry, or else the next one.
+func (l archiveList) with(s Summary) archiveList {
+	const slots = maxReleases - 1
+	slot := 0
+	if n := len(l.Releases); n > 0 {
+		if slot = l.Releases[n-1].Slot; !l.Releases[n-1].isSameRelease(s) {
+			slot = (slot + 1) % slots
+		}
+	}
+	l.Releases = append(slices.DeleteFunc(slices.Clone(l.Releases), func(e archiveEntry) bool { return e.Slot == slot }), archiveEntry{s, slot})
+	return l
+}
+
+func slotID(channel string, slot int) string {
+	return archivePrefix + channel + ":" + strconv.Itoa(slot)
+}
+
+func parseArchiveList(channel, text string) (archiveList, error) {
+	l := archiveList{APIVersion: sdk.APIVersion, Channel: channel}
+	if err := yaml.Unmarshal([]byte(text), &l); err != nil {
+		return l, fmt.Errorf("document %s: %w", archivePrefix+channel, err)
+	}
+	return l, nil
+}
+
+// archive stores the last release of a channel before the next one takes its document. It may be
+// called again for the same release.
+func (r *Runner) archive(ctx context.Context, last, next *Record) error {
+	kept := *last
+	if !kept.State.Over() {
+		kept.Log = append(slices.Clip(kept.Log), Change{
+			Revision: next.Revision, At: next.Since, By: r.by, Input: replace, Why: "replaced by release " + next.Release(), Step: kept.Step().String(), Status: kept.State.Status,
+		})
+	}
+	record, err := kept.render()
+	if err == nil {
+		err = r.store.Edit(ctx, archivePrefix+last.Channel, func(text string) (string, error) {
+			list, err := parseArchiveList(last.Channel, text)
+			if err != nil {
+				return "", err
+			}
+			list = list.with(kept.Summary())
+			slot := list.Releases[len(list.Releases)-1].Slot
+			if err := r.store.Edit(ctx, slotID(last.Channel, slot), func(string) (string, error) { return record, nil }); err != nil {
+				return "", err
+			}
+			return sdk.Render(list)
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("channel %s: release %s cannot be archived: %w", last.Channel, last.Release(), err)
+	}
+	return nil
+}
+
+// loadReleases returns the last release of a channel and the earlier ones, newest first.
+func (r *Runner) loadReleases(ctx context.Context, channel string) (last *Record, earlier []archiveEntry, err error) {
+	if last, err = load(ctx, r.store, channel, nil); err != nil {
+		return nil, nil, err
+	}
+	text, err := r.store.Load(ctx, archivePrefix+channel)
+	if err != nil {
+		return nil, nil, fmt.Errorf("releases of %s: %w", channel, err)
+	}
+	list, err := parseArchiveList(channel, text)
+	earlier = slices.DeleteFunc(list.Releases, func(e archiveEntry) bool { return e.isSameRelease(last.Summary()) }) // the next release was refused
+	slices.Reverse(earlier)
+	return last, earlier, err
+}
+
+// Releases returns the last 50 releases of a channel, newest first.
+func (r *Runner) Releases(ctx context.Context, channel string) ([]Summary, error) {
+	last, earlier, err := r.loadReleases(ctx, channel)
+	if errors.Is(err, ErrNoRelease) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	all := []Summary{last.Summary()}
+	for _, e := range earlier {
+		all = append(all, e.Summary)
+	}
+	return all, nil
+}
+
+// Find returns the newest release with the name among [Runner.Releases]. The name "" stands for the
+// last release. The error wraps [ErrNoRelease] if there is none.
+func (r *Runner) Find(ctx context.Context, channel, name string) (*Record, error) {
+	last, earlier, err := r.loadReleases(ctx, channel)
+	if err != nil || name == "" || last.Release() == name {
+		return last, err
+	}
+	if i := slices.IndexFunc(earlier, func(e archiveEntry) bool { return e.Release == name }); i >= 0 {
+		text, err := r.store.Load(ctx, slotID(channel, earlier[i].Slot))
+		if err != nil {
+			return nil, fmt.Errorf("release %s of %s: %w", name, channel, err)
+		}
+		if rec, err := parseRecord(channel, text); err != nil || rec.Release() == name { // otherwise a newer one has just taken the slot
+			return rec, err
+		}
+	}
+	return nil, fmt.Errorf("channel %s: %w named %q among the last %d; \"bluegreen releases %[1]s\" lists them", channel, ErrNoRelease, name, maxReleases)
+}

@@ -1,0 +1,84 @@
+package run
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Facts is what the runner has observed during a release.
+type Facts struct {
+	// Before and After have the version of each service in the old and in the new code. A version is
+	// "" if the processes report none, or several. A service that the code does not have is missing.
+	Before map[string]string `yaml:"before,omitempty" json:"before,omitempty"`
+	After  map[string]string `yaml:"after,omitempty" json:"after,omitempty"`
+	// Differences lists the first 100 differences of the new code.
+	Differences []store.Difference `yaml:"differences,omitempty" json:"differences,omitempty"`
+	// Drains lists the last 20 certificates.
+	Drains []Drain `yaml:"drains,omitempty" json:"drains,omitempty"`
+}
+
+// Limits of [Facts].
+const (
+	maxDifferences = 100
+	maxDrains      = 20
+)
+
+// Drain is the summary of a [store.Certificate].
+type Drain struct {
+	Color     sdk.Color `yaml:"color" json:"color"`
+	At        time.Time `yaml:"at" json:"at"`
+	By        string    `yaml:"by" json:"by"`
+	Revision  int64     `yaml:"revision" json:"revision"`
+	IsDrained bool      `yaml:"drained" json:"drained"`     // false: a wait was forced, or the certificate was revoked
+	Processes int       `yaml:"processes" json:"processes"` // that have reported, callers included
+	Dead      int       `yaml:"dead,omitempty" json:"dead,omitempty"`
+}
+
+// recordFacts adds to the record what the present state has shown, before the record takes the
+// input that ends it. A failure does not stop the release.
+func (r *Runner) recordFacts(ctx context.Context, rec *Record, in Input) {
+	step := rec.Step()
+	isStep := rec.State.Status == Running
+	hasDrained := in == Done && (rec.State.Status == Aborting || isStep && (step.Kind == plan.Close || step.Kind == plan.Withdraw))
+	hasOpened := isStep && step.Kind == plan.Open && step.Phase == plan.Ramping
+	if !hasDrained && !hasOpened {
+		return
+	}
+	st, err := r.at(rec).Status(ctx, rec.Channel)
+	if err != nil {
+		r.log.Warn("release: versions and certificates are not recorded for this step", "channel", rec.Channel, "step", step.String(), "error", err)
+		return
+	}
+	f := &rec.Facts
+	if f.Before == nil && !rec.isAccepted() {
+		f.Before = versionsOn(st, rec.First().Other())
+	}
+	if hasOpened {
+		f.After, f.Differences = versionsOn(st, rec.First()), st.Differences[:min(len(st.Differences), maxDifferences)]
+		return
+	}
+	for _, c := range st.Certificates {
+		f.Drains = append(slices.Clip(f.Drains), Drain{c.Color, c.At, c.By, c.Revision, c.Drained, len(c.Roster), len(c.Dead)})
+	}
+	f.Drains = f.Drains[max(0, len(f.Drains)-maxDrains):]
+}
+
+// versionsOn returns the versions of the services of a colour, see [Facts].
+func versionsOn(st *store.Status, color sdk.Color) map[string]string {
+	versions := map[string]string{}
+	for _, p := range st.Processes {
+		if p.Color != color || p.Lane != "" || p.Version == sdk.Guarded {
+			continue
+		}
+		if known, isKnown := versions[p.Service]; isKnown && known != p.Version {
+			p.Version = ""
+		}
+		versions[p.Service] = p.Version
+	}
+	return versions
+}

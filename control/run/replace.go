@@ -1,0 +1,79 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Replaced describes the unfinished release that a release has replaced.
+type Replaced struct {
+	Release string `yaml:"release" json:"release"`
+	// First is the colour that was drained, or was closest to it. It gets the new code first, whatever
+	// the plan says.
+	First sdk.Color `yaml:"first" json:"first"`
+}
+
+// Replace is like [Runner.BeginStage], but also replaces a release that is aborted, paused or has
+// failed. If the new code of that release has traffic and has not been accepted, Replace aborts it
+// first. The new release continues with the colour that is drained.
+func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, error) {
+	b, err := r.prepare(ctx, text, stage)
+	if err != nil {
+		return nil, err
+	}
+	if b.last == nil || b.last.State.Over() {
+		return r.BeginStage(ctx, text, stage)
+	}
+	if err := checkReplacement(b); err != nil {
+		return nil, err
+	}
+	if b.last.State.Status != Aborted && !b.last.isAccepted() {
+		if _, err := r.Abort(ctx, b.rec.Channel, "replaced by release "+b.rec.Release()); err != nil {
+			return nil, err
+		}
+		return r.Replace(ctx, text, stage)
+	}
+	if b.doc.IsActive() {
+		b.rec.Replaces = &Replaced{Release: b.last.Release(), First: leastInService(b.doc.Channel, b.rec.plan.First)}
+		b.rec.State.Deployed = true // that colour may have the code of the replaced release
+		b.rec.setPlan(b.rec.plan)
+	}
+	return r.storeBeginning(ctx, b)
+}
+
+// checkReplacement returns an error if the last release cannot be replaced by the new one.
+func checkReplacement(b beginning) error {
+	last, p := b.last, b.rec.plan
+	if !slices.Contains([]Status{Aborting, Aborted, Paused, Failed}, last.State.Status) {
+		return fmt.Errorf("channel %s: %w: %s is %s; pause or abort it before you replace it", p.Channel, ErrRuns, last.Release(), last.State.Status)
+	}
+	if p.Release == last.Release() {
+		return fmt.Errorf("channel %s: %w: %s; give the new plan another name in the field release", p.Channel, ErrRuns, last.Release())
+	}
+	for _, service := range last.changingServices() {
+		isEverywhere := b.doc.HasOn(service, sdk.Blue) && b.doc.HasOn(service, sdk.Green)
+		if b.doc.IsActive() && !isEverywhere && !slices.Contains(b.rec.changingServices(), service) {
+			return fmt.Errorf("plan: release %s adds or removes service %s and is not over; list %[2]s in add or in remove", last.Release(), service)
+		}
+	}
+	return nil
+}
+
+// isAccepted reports whether the release has passed its verification: the second colour is being
+// replaced, or the release is being rolled back.
+func (r *Record) isAccepted() bool {
+	phase := r.Step().Phase
+	return r.State.Rollback || phase == plan.Redeploying || phase == plan.Balancing
+}
+
+// leastInService returns the colour with the lower stage, or otherwise the preferred one.
+func leastInService(ch *sdk.Channel, preferred sdk.Color) sdk.Color {
+	if ch.Stage.Of(preferred.Other()) < ch.Stage.Of(preferred) {
+		return preferred.Other()
+	}
+	return preferred
+}

@@ -1,0 +1,76 @@
+package run
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func TestHotfixContinuesWithTheDrainedColor(t *testing.T) {
+	pause := func(w *testCluster) {
+		if _, err := w.runner().Say(w.t.Context(), "checkout", Pause, ""); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+	for name, tt := range map[string]struct {
+		stop  func(w *testCluster)
+		first sdk.Color
+	}{
+		"aborted": {func(w *testCluster) {
+			w.ranUntil(shopPlan, "share blue=1 green=99", Holding)
+			_, _ = w.runner().Abort(w.t.Context(), "checkout", "payments fail")
+		}, sdk.Blue},
+		"paused in the ramp":       {func(w *testCluster) { w.ranUntil(shopPlan, "share blue=1 green=99", Holding); pause(w) }, sdk.Blue},
+		"paused after acceptance":  {func(w *testCluster) { w.toRedeployment(); pause(w) }, sdk.Green},
+		"paused while it balances": {func(w *testCluster) { w.ranUntil(shopPlan, "share blue=3 green=1", Holding); pause(w) }, sdk.Green},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(t *testing.T, w *testCluster) {
+				tt.stop(w)
+				ended := make(chan error, 1)
+				go func() { _, err := w.runner().Run(t.Context(), "checkout"); ended <- err }()
+				<-time.After(time.Minute)
+				if _, err := w.runner().Replace(t.Context(), named(shopPlan, "hotfix"), ""); err != nil {
+					t.Fatal(err)
+				}
+				if err := <-ended; !errors.Is(err, sdk.ErrConflict) {
+					t.Errorf("the runner of the replaced release ends with %v", err)
+				}
+				w.deploys, w.backend.docs = nil, nil
+				rec := w.runTo(Completed)
+				if want := tt.first.String() + " v2, " + tt.first.Other().String() + " v2"; w.deployed() != want {
+					t.Errorf("deployed %s, want %s", w.deployed(), want)
+				}
+				if before, _, _ := strings.Cut(w.published(), "out"); strings.Count(before, "full:full") > 0 {
+					t.Errorf("the drained colour came back before its deployment:\n%s", w.published())
+				}
+				all, err := w.runner().Releases(t.Context(), "checkout")
+				if err != nil || len(all) != 2 || all[1].Result != "replaced" || rec.Replaces.Release != "r1" {
+					t.Errorf("got %v, %+v", err, all)
+				}
+			})
+		})
+	}
+}
+
+// The drained colour has the code of the replaced release, so it needs the old code back even if the
+// hotfix was never deployed.
+func TestGivingUpAHotfixRestoresTheOldCode(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		w.ranUntil(shopPlan, "share blue=1 green=99", Holding)
+		if _, err := w.runner().Replace(t.Context(), named(shopPlan, "hotfix"), ""); !errors.Is(err, ErrRuns) || !strings.Contains(err.Error(), "pause or abort it") {
+			t.Errorf("replacing a running release: got %v", err)
+		}
+		_, _ = w.runner().Abort(t.Context(), "checkout", "")
+		if _, err := w.runner().Replace(t.Context(), named(shopPlan, "hotfix"), ""); err != nil {
+			t.Fatal(err)
+		}
+		w.say(Abort, Aborted)
+		if w.say(GiveUp, GivenUp); w.versions() != allOld {
+			t.Errorf("running %s", w.versions())
+		}
+	})
+}

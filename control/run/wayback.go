@@ -1,0 +1,92 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// CheckAbort returns an error that wraps [ErrIllegal] if the deployment of the second colour has
+// gone too far for an abort. Each service must still have half of its old processes there, or as many
+// as the plan's replicas say. A process with new code must have another version, so that it gets no
+// calls. In other phases CheckAbort returns nil, and [Record.Legal] alone decides.
+func (r *Record) CheckAbort(st *store.Status) error {
+	second := r.First().Other()
+	if r.State.Over() || r.Step().Phase != plan.Redeploying || st.Channel.StageOf(second) != sdk.Out {
+		return nil
+	}
+	if why := r.lostWayBack(st, second); why != "" {
+		return fmt.Errorf("release of %s: %s: %w: %s; \"bluegreen rollback %[1]s\" deploys the old code again", r.Channel, Abort, ErrIllegal, why)
+	}
+	return nil
+}
+
+// lostWayBack says why a drained colour cannot serve with the old code; "" if it can.
+func (r *Record) lostWayBack(st *store.Status, color sdk.Color) string {
+	i := slices.IndexFunc(st.Certificates, func(c *store.Certificate) bool { return c.Color == color })
+	if i < 0 {
+		return fmt.Sprintf("%s has no certificate, so its old processes are unknown", color)
+	}
+	cert, old := st.Certificates[i], map[string]int{}
+	for _, p := range st.Processes {
+		switch {
+		case p.Color != color || p.Lane != "" || p.Version == sdk.Guarded:
+		case r.hasOldCode(p, cert):
+			old[p.Service]++
+		case st.Channel.IsExpectedVersion(p.Service, color, p.Version):
+			return fmt.Sprintf("%s/%s %s:%d may have the new code and would get requests", p.Service, color, p.Host, p.PID)
+		}
+	}
+	for _, service := range slices.Sorted(maps.Keys(cert.Processes)) {
+		need := (cert.Processes[service] + 1) / 2
+		for _, key := range []string{service, service + "/" + color.String()} {
+			if n, isSet := r.plan.Replicas[key]; isSet {
+				need = max(n, 1)
+			}
+		}
+		if old[service] < need {
+			return fmt.Sprintf("%s has %d processes of %s with the old code left and needs %d", color, old[service], service, need)
+		}
+	}
+	return ""
+}
+
+// hasOldCode reports whether a process of the second colour certainly runs the old code.
+func (r *Record) hasOldCode(p store.Process, cert *store.Certificate) bool {
+	isDeployed := slices.Contains(r.plan.Add, p.Service) || len(r.plan.Deploy.Services) == 0 || slices.Contains(r.plan.Deploy.Services, p.Service)
+	before := r.Facts.Before[p.Service]
+	return !isDeployed || before != "" && before != r.Facts.After[p.Service] && p.Version == before ||
+		slices.ContainsFunc(cert.Roster, func(e store.Evidence) bool { return e.Boot == p.Boot })
+}
+
+// checkAbort reads the processes if [Record.CheckAbort] depends on them.
+func (r *Runner) checkAbort(ctx context.Context, rec *Record) error {
+	if rec.State.Over() || rec.Step().Phase != plan.Redeploying {
+		return nil
+	}
+	st, err := r.at(rec).Status(ctx, rec.Channel)
+	if err != nil {
+		return err
+	}
+	if st.Unreadable != "" {
+		return fmt.Errorf("release of %s: it is unknown whether the old code still runs: %s", rec.Channel, st.Unreadable)
+	}
+	return rec.CheckAbort(st)
+}
+
+// stopRedeployment waits until the deployment of the second colour has ended, and returns an error if
+// it has left too little of the old code. The new code then keeps its traffic.
+func (r *Runner) stopRedeployment(ctx context.Context, rec *Record) error {
+	if rec.Step().Phase != plan.Redeploying {
+		return nil
+	}
+	if err := r.awaitDeploymentEnded(ctx, rec.Channel); err != nil {
+		return err
+	}
+	return r.checkAbort(ctx, rec)
+}

@@ -1,0 +1,173 @@
+package view
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+)
+
+// Report describes one release, for a change ticket. URLs in its texts have only their host.
+type Report struct {
+	run.Summary
+	run.Facts
+
+	Channel  string         `json:"channel"`
+	Replaces string         `json:"replaces,omitempty"` // the name of an unfinished release
+	Verdict  string         `json:"verdict,omitempty"`  // the last one of the gate health
+	Log      []run.Change   `json:"log"`                // includes the overrides
+	Times    []run.StepTime `json:"times"`
+	Plan     string         `json:"plan"`
+}
+
+// NewReport returns the report of a release.
+func NewReport(rec *run.Record) *Report {
+	r := &Report{
+		Summary: rec.Summary(), Facts: rec.Facts, Channel: rec.Channel, Verdict: rec.LastVerdict(),
+		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: withoutSecrets(rec.Plan),
+	}
+	if rec.Replaces != nil {
+		r.Replaces = rec.Replaces.Release
+	}
+	r.Why = withoutSecrets(r.Why)
+	for i := range r.Log {
+		r.Log[i].Why = withoutSecrets(r.Log[i].Why)
+	}
+	return r
+}
+
+// secretURL matches a URL. Its groups are the scheme, the host, and the rest.
+var secretURL = regexp.MustCompile(`(https?://)(?:[^\s/'"]*@)?([^\s/?#'",}]*)([/?#][^\s'",}]*)?`)
+
+// withoutSecrets removes the user, the path and the query from all URLs in a text. Chat robots and
+// deployment hooks have their secrets there.
+func withoutSecrets(text string) string {
+	return secretURL.ReplaceAllStringFunc(text, func(url string) string {
+		parts := secretURL.FindStringSubmatch(url)
+		if len(parts[3]) > 1 {
+			return parts[1] + parts[2] + "/…"
+		}
+		return parts[1] + parts[2] + parts[3]
+	})
+}
+
+// Markdown returns the report as Markdown. Users' text cannot become markup in it.
+func (r *Report) Markdown() string {
+	var m markdown
+	fmt.Fprintf(&m, "# Release %s of %s\n\n", escape(r.Release), escape(r.Channel))
+	for _, f := range [][2]string{
+		{"Result", r.Result}, {"Why", r.Why}, {"Stage", r.Stage}, {"Replaces", r.Replaces}, {"Begun by", r.By},
+		{"Began", moment(r.Began)}, {"Ended", moment(r.Ended)}, {"Last verdict", r.Verdict},
+	} {
+		if f[1] != "" {
+			fmt.Fprintf(&m, "- **%s:** %s\n", f[0], escape(f[1]))
+		}
+	}
+	m.table("Versions", []string{"service", "before", "after"}, r.versionRows())
+	var differences, log, overrides, drains, times [][]string
+	for _, d := range r.Differences {
+		differences = append(differences, []string{d.Service, d.Change, d.Kind + " " + d.Name, d.Old, d.New})
+	}
+	for _, c := range r.Log {
+		log = append(log, []string{moment(c.At), c.By, c.Step, string(c.Input), string(c.Status), c.Why, c.Health})
+		if c.Input == run.Override {
+			overrides = append(overrides, []string{moment(c.At), c.By, c.Step, c.Why})
+		}
+	}
+	for _, d := range r.Drains {
+		result := map[bool]string{true: "drained", false: "forced or revoked"}[d.IsDrained]
+		drains = append(drains, []string{moment(d.At), d.By, d.Color.String(), result, fmt.Sprint(d.Revision), fmt.Sprint(d.Processes), fmt.Sprint(d.Dead)})
+	}
+	for _, t := range append(slices.Clip(r.Times), run.SumTimes(r.Times)) {
+		times = append(times, []string{t.Step, tenths(t.Processes), tenths(t.Deployment), tenths(t.Hold), tenths(t.People), tenths(t.Total())})
+	}
+	m.table("What the new code changes", []string{"service", "change", "what", "before", "after"}, differences)
+	m.table("Overrides", []string{"time", "by", "step", "gate and reason"}, overrides)
+	m.table("Certificates", []string{"time", "by", "colour", "result", "revision", "processes that reported", "declared dead"}, drains)
+	m.table("Log", []string{"time", "by", "step", "input", "then", "why", "health"}, log)
+	m.table("Where the time went", []string{"step", "processes", "deployment", "holds", "people", "all"}, times)
+	m.code("Plan", "yaml", r.Plan)
+	return m.String()
+}
+
+func (r *Report) versionRows() (rows [][]string) {
+	version := func(of map[string]string, service string) string {
+		switch v, has := of[service]; {
+		case v != "":
+			return v
+		case of != nil && !has:
+			return "(no such service)"
+		}
+		return "(unknown)"
+	}
+	services := slices.AppendSeq(slices.Collect(maps.Keys(r.Before)), maps.Keys(r.After))
+	slices.Sort(services)
+	for _, service := range slices.Compact(services) {
+		rows = append(rows, []string{service, version(r.Before, service), version(r.After, service)})
+	}
+	return rows
+}
+
+func moment(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format(time.DateTime) + " UTC"
+}
+
+func tenths(d time.Duration) string {
+	if d == 0 {
+		return ""
+	}
+	return d.Round(time.Second / 10).String()
+}
+
+// markdown writes the sections of a document.
+type markdown struct{ strings.Builder }
+
+// table writes a section with a table, unless it has no rows.
+func (m *markdown) table(title string, head []string, rows [][]string) {
+	if len(rows) == 0 {
+		return
+	}
+	fmt.Fprintf(m, "\n## %s\n\n| %s |\n|%s\n", title, strings.Join(head, " | "), strings.Repeat("---|", len(head)))
+	for _, row := range rows {
+		for _, cell := range row {
+			fmt.Fprintf(m, "| %s ", escape(cell))
+		}
+		m.WriteString("|\n")
+	}
+}
+
+// code writes a section with a block of code. Its fence is longer than any in the text.
+func (m *markdown) code(title, language, text string) {
+	fence := "```"
+	for strings.Contains(text, fence) {
+		fence += "`"
+	}
+	fmt.Fprintf(m, "\n## %s\n\n%s%s\n%s\n%[2]s\n", title, fence, language, strings.TrimRight(text, "\n"))
+}
+
+// markup escapes the characters that begin markup inside a line. A word joiner follows "@" and
+// "://", because ticket systems find mentions and links after they have resolved the escapes.
+var markup = strings.NewReplacer(
+	`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "[", `\[`, "]", `\]`, "|", `\|`, "~", `\~`, "$", `\$`, "#", `\#`,
+	"<", "&lt;", ">", "&gt;", "&", "&amp;", "@", "@&#8288;", "://", ":&#8288;//",
+)
+
+func escape(text string) string { return markup.Replace(OneLine(text)) }
+
+// OneLine returns a user's text with a space in place of each line break and control character.
+func OneLine(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) || unicode.In(r, unicode.Zl, unicode.Zp, unicode.Bidi_Control) {
+			return ' '
+		}
+		return r
+	}, text)
+}
