@@ -45,7 +45,7 @@ func (p *Panel) ask(w http.ResponseWriter, r *http.Request, q question) {
 
 // typed lists the inputs that the user confirms by typing the channel's name. An abort is not one
 // of them: it must be quick, and a retry continues the release.
-var typed = []run.Input{run.GiveUp}
+var typed = []run.Input{run.GiveUp, run.Rollback}
 
 // askSay shows the confirmation page for an input to a release.
 func (p *Panel) askSay(w http.ResponseWriter, r *http.Request) {
@@ -66,7 +66,7 @@ func (p *Panel) questionOf(w http.ResponseWriter, r *http.Request) (q question, 
 		p.fail(w, r, http.StatusConflict, "error.illegal")
 		return q, false
 	}
-	q = question{Channel: channel, Name: v.say("say." + string(in)), Effect: v.effect(rec, in), At: rec.Revision, Danger: in == run.Abort || in == run.GiveUp, Late: in == run.Abort}
+	q = question{Channel: channel, Name: v.say("say." + string(in)), Effect: v.effect(rec, in), At: rec.Revision, Danger: in == run.Abort || slices.Contains(typed, in), Late: in == run.Abort}
 	if at, err := strconv.ParseInt(r.FormValue("at"), 10, 64); err == nil {
 		q.At = at // the revision on the user's page, which may be older
 	}
@@ -96,6 +96,8 @@ func (v *views) effect(rec *run.Record, in run.Input) string {
 		return v.say("effect.retry", v.step(rec.Step()))
 	case run.Abort:
 		return v.say("effect.abort", v.color(oldCode(rec)), first)
+	case run.Rollback:
+		return v.say("effect.rollback", v.color(oldCode(rec)), first)
 	case run.GiveUp:
 		return v.say("effect.give-up", first)
 	}
@@ -141,7 +143,12 @@ func (p *Panel) sendInput(w http.ResponseWriter, r *http.Request) {
 	if in == run.Abort {
 		err = p.abort(r.Context(), u, channel, at, why)
 	} else {
-		_, err = run.NewRunner(p.as(u), run.WithAuthor(u.name), run.WithDecidedOn(at)).Say(r.Context(), channel, in, why)
+		var rec *run.Record
+		rec, err = run.NewRunner(p.as(u), run.WithAuthor(u.name), run.WithDecidedOn(at)).Say(r.Context(), channel, in, why)
+		if err == nil && in == run.Rollback && p.cfg.runs { // no process runs a release that was completed
+			p.runs.begin(rec)
+			p.runRelease(rec)
+		}
 	}
 	p.audit(r, string(in), slog.String("channel", channel), slog.Int64("at", at), slog.String("why", why), slog.Any("error", err))
 	p.acted(w, r, channel, err)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/foresight"
@@ -106,7 +107,7 @@ func (p *Panel) preview(r *http.Request, b *beginPage, last *run.Record) {
 		b.Wrong = err.Error()
 		return
 	}
-	b.Forecast.Risks = append(unreported(data), b.Forecast.Risks...)
+	b.Forecast.Risks = append(unreported(data, next), b.Forecast.Risks...)
 	if p.cfg.risks != nil {
 		b.Forecast.Risks = append(b.Forecast.Risks, p.cfg.risks(reports, data.Channel.Services)...)
 	}
@@ -117,10 +118,10 @@ func (p *Panel) preview(r *http.Request, b *beginPage, last *run.Record) {
 
 // unreported returns a risk that names the services without a process. The release waits until a
 // process of each colour reports.
-func unreported(e foresight.Estate) []foresight.Risk {
+func unreported(e foresight.Estate, p *plan.Plan) []foresight.Risk {
 	var names []string
 	for _, name := range e.Channel.Services {
-		if _, known := e.Processes[name]; !known {
+		if _, known := e.Processes[name]; !known && !slices.Contains(p.Add, name) && !slices.Contains(p.Remove, name) {
 			names = append(names, name)
 		}
 	}

@@ -84,6 +84,10 @@ func (w *words) step(s plan.Step) string {
 		return w.say("step.share", view.Percent(s.Share, sdk.Blue), view.Percent(s.Share, sdk.Green))
 	case plan.Activate, plan.Finish:
 		return w.say("step." + string(s.Kind))
+	case plan.DeployTo:
+		if s.Phase == plan.Restoring {
+			return w.say("step.restore", w.color(s.Color))
+		}
 	case plan.Person:
 		if s.Phase == plan.Verifying {
 			return w.say("step.accept", w.color(s.Color))

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"html/template"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
@@ -122,10 +124,11 @@ type diffLine struct {
 }
 
 type historyView struct {
-	Channel string
-	Abort   template.HTML
-	Rows    []historyRow
-	May     bool
+	Releases []run.Summary
+	Channel  string
+	Abort    template.HTML
+	Rows     []historyRow
+	May      bool
 }
 
 func (p *Panel) historyPage(w http.ResponseWriter, r *http.Request) {
@@ -136,12 +139,13 @@ func (p *Panel) historyPage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	all, err := view.History(r.Context(), p.store, name)
-	if err != nil {
+	releases, unlisted := run.NewRunner(p.store).Releases(r.Context(), name)
+	if err := cmp.Or(err, unlisted); err != nil {
 		p.failWith(w, r, http.StatusBadGateway, failure{Text: "error.nacos", Detail: view.Line(err)})
 		return
 	}
 	v := p.views[languageOf(r)]
-	out := historyView{Channel: name, May: userOf(r).role >= Admin}
+	out := historyView{Channel: name, May: userOf(r).role >= Admin, Releases: v.releases(releases)}
 	k := keyOf(r, pageChannels)
 	if c := p.fresh(r.Context(), k, nil).channel(name); c != nil {
 		out.Abort = v.render("abort", v.now(k, c, p.ops.of(name)))

@@ -3,12 +3,14 @@ package web
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -20,6 +22,7 @@ func (v *views) release(k key, c *channel, s *snapshot, op *operation) []fragmen
 		v.part("abort", now),
 		v.part("now", now),
 		v.part("times", stepTimes(c.release)),
+		v.part("differences", differences(c)),
 		v.part("steps", v.steps(c.release)),
 		v.part("compare", v.compare(c, k.service)),
 		v.part("gates", gatesView{newGates(c), k.role >= Admin}),
@@ -113,6 +116,9 @@ func (v *views) now(k key, c *channel, op *operation) nowView {
 	switch {
 	case rec != nil && !rec.State.Over():
 		v.running(&n, rec)
+		if c.board != nil && rec.CheckAbort(c.board.Status) != nil {
+			n.Abort = nil
+		}
 		if b := c.board; b != nil && b.WaitsFor != "" {
 			n.WaitsFor, n.WaitLeft = b.WaitsFor, b.WaitLeft
 		}
@@ -121,6 +127,12 @@ func (v *views) now(k key, c *channel, op *operation) nowView {
 	case rec != nil:
 		n.Status, n.Release, n.Since = string(rec.State.Status), rec.Release(), rec.Since
 		n.Line = v.say("release.now." + n.Status)
+		if rec.State.Rollback {
+			n.Status, n.Why = "rolled-back", rec.State.Why
+		}
+		if slices.Contains(rec.Legal(), run.Rollback) && ch.Release.ID == rec.Release() {
+			n.Actions = []action{{Input: run.Rollback, Channel: rec.Channel, At: rec.Revision}}
+		}
 	}
 	return n
 }
@@ -186,6 +198,14 @@ func (v *views) lastChance(rec *run.Record) string {
 		return ""
 	}
 	return v.say("release.last-chance", v.color(oldCode(rec)))
+}
+
+// differences returns how the new code differs from the old code.
+func differences(c *channel) []store.Difference {
+	if c.board == nil {
+		return nil
+	}
+	return c.board.Differences
 }
 
 // stepTimes returns the durations of the steps of a release that is over, and then their sum.

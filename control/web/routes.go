@@ -31,6 +31,7 @@ func (p *Panel) routes() (http.Handler, error) {
 	handle("GET /channels/{channel}", Viewer, p.releasePage)
 	handle("GET /channels/{channel}/services/{service}", Viewer, p.releasePage)
 	handle("GET /channels/{channel}/history", Viewer, p.historyPage)
+	handle("GET /channels/{channel}/releases/{release}", Viewer, p.downloadReport)
 	handle("GET /channels/{channel}/say/{input}", Operator, p.askSay)
 	handle("POST /channels/{channel}/say/{input}", Operator, p.sendInput)
 	handle("GET /channels/{channel}/override/{gate}", Admin, p.askOverride)
