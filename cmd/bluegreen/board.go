@@ -201,7 +201,7 @@ func boardLine(b *view.Board) string {
 	if rec := b.Release; rec != nil {
 		parts = append(parts, releaseLine(b, false))
 		if needsPerson(rec.State.Status) {
-			parts = append(parts, fmt.Sprintf("possible commands: %s", inputs(rec.Legal())))
+			parts = append(parts, fmt.Sprintf("possible commands: %s", inputs(b.Legal())))
 		}
 		if b.Unattended != "" {
 			parts = append(parts, "problem: "+b.Unattended)
@@ -222,7 +222,7 @@ func boardLine(b *view.Board) string {
 // releaseLine describes the progress of a release. If left is set, it includes the remaining times.
 func releaseLine(b *view.Board, left bool) string {
 	rec := b.Release
-	text := fmt.Sprintf("%s is %s", rec.Release(), rec.State.Status)
+	text := fmt.Sprintf("%s is %s", rec.Release(), rec.State.StatusText())
 	if !rec.State.Over() {
 		text += fmt.Sprintf(", step %d of %d: %s", rec.State.At+1, len(rec.Machine().Steps(rec.State)), rec.Step())
 	}
@@ -258,7 +258,7 @@ func writeBoard(out io.Writer, b *view.Board, all bool) {
 		if b.Unattended != "" {
 			fmt.Fprintf(out, "problem: %s\n", b.Unattended)
 		}
-		if next := rec.Legal(); len(next) > 0 {
+		if next := b.Legal(); len(next) > 0 {
 			fmt.Fprintf(out, "possible commands: %s\n", inputs(next))
 		}
 		if gates := rec.Gates(); len(gates) > 0 && !rec.State.Over() {

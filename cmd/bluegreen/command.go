@@ -72,19 +72,20 @@ func NewCommand(streams Streams) *cobra.Command { return newCommand(&app{streams
 
 // app is the state that the commands of one run share.
 type app struct {
-	streams Streams
-	target  targetFlags
-	output  string
-	by      string
-	note    string
-	waits   waitFlags
-	hooks   hookFlags
-	dryRun  bool
-	outputs *outputs
-	pulse   *pulse
-	steps   *stepLog            // progress of a release, one line for each step; nil: all events
-	channel string              // the command's channel; "": none, or several
-	named   map[string][]string // services in the values of flags, by flag
+	streams   Streams
+	target    targetFlags
+	output    string
+	by        string
+	note      string
+	waits     waitFlags
+	hooks     hookFlags
+	dryRun    bool
+	outputs   *outputs
+	pulse     *pulse
+	steps     *stepLog            // progress of a release, one line for each step; nil: all events
+	failsFast bool                // see [run.WithFailFast]
+	channel   string              // the command's channel; "": none, or several
+	named     map[string][]string // services in the values of flags, by flag
 	// progressEvery is the time between two messages of a wait that continues; 0: only messages
 	// about changes.
 	progressEvery time.Duration

@@ -200,7 +200,7 @@ func TestExitCodes(t *testing.T) {
 		d.fails("channel create checkout --services a", exitError, "exists")
 		d.fails("open checkout blue", exitRefused, "activate it first")
 		d.must("activate checkout")
-		d.fails("activate billing", exitRefused, "payment is claimed by channel checkout", "S3")
+		d.fails("activate billing", exitRefused, "payment is claimed by channel checkout", "wait until its release is over")
 		d.fails("wait checkout blue --drained", exitDrained, "blue is full")
 		d.fails("channel delete checkout", exitRefused, "finish it first")
 		d.memory.RemoveAgent("boot0")

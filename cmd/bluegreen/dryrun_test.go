@@ -97,7 +97,7 @@ func TestDryRunPrintsChanges(t *testing.T) {
 		}
 		d.fails("open checkout blue --dry-run --replicas order=7", exitOK, "nothing would be written", "would wait for converged: order/blue short 1 of 7 processes")
 		d.fails("promote checkout blue --dry-run", exitOK)
-		d.fails("share checkout 0:0 --dry-run", exitRefused, "rule S1")
+		d.fails("share checkout 0:0 --dry-run", exitRefused, "both shares are 0")
 		d.fails("get checkout --dry-run", exitUsage, "unknown flag")
 	})
 }
@@ -122,6 +122,6 @@ func (d *testCLI) showsHistory() {
 		d.t.Errorf("got %d entries, %v", len(all), err)
 	}
 	d.fails("history checkout --revision 999", exitError, "revision 999 is not in the history")
-	d.fails("undo checkout --to-revision 3", exitRefused, "activate one instead")
+	d.fails("undo checkout --to-revision 3", exitRefused, "bluegreen rollback checkout")
 	d.fails("undo checkout --to-revision -1", exitUsage, "--to-revision -1")
 }

@@ -41,7 +41,7 @@ var exitCodes = []string{
 	exitHook:     "done, but the command of --on-publish has failed, or the proxy does not follow",
 	exitGoesOn:   "the release is running",
 	exitPerson:   "the release needs a person: it waits, is paused, has failed or was aborted, or no process runs it",
-	exitGivenUp:  "the release was given up: all processes have the old code",
+	exitGivenUp:  "the release was given up or rolled back: all processes have the old code",
 	exitAllNew:   "`batch next`: all processes have restarted",
 }
 

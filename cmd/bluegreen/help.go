@@ -50,13 +50,13 @@ func (a *app) addCommands(root *cobra.Command) {
 			a.sayCommand("resume", run.Resume, "Continue a paused release"),
 			a.sayCommand("retry", run.Retry, "Repeat the failed step; after an abort: deploy again"),
 			a.sayCommand("give-up", run.GiveUp, "End an aborted release with the old code on both colours"),
-			a.overrideCommand(), a.abortCommand(), a.fenceCommand(),
+			a.overrideCommand(), a.abortCommand(), a.rollbackCommand(), a.fenceCommand(),
 		}},
 		{"hand", "Release by hand:", []*cobra.Command{
 			a.activateCommand(), a.openCommand(), a.shareCommand(), a.closeCommand(), a.batchCommand(), a.waitCommand(), a.undoCommand(), a.finishCommand(),
 		}},
 		{"observe", "Observe:", []*cobra.Command{
-			a.getCommand(), a.explainCommand(), a.lintCommand(), a.historyCommand(), a.checkTracesCommand(), a.metricsCommand(), a.panelCommand(),
+			a.getCommand(), a.explainCommand(), a.lintCommand(), a.historyCommand(), a.releasesCommand(), a.reportCommand(), a.checkTracesCommand(), a.metricsCommand(), a.panelCommand(),
 		}},
 		{"rules", "Traffic rules:", []*cobra.Command{
 			a.grayCommand(), a.passCommand(), a.listCommand(), a.laneCommand(), a.zeroCommand(), a.liftCommand(),

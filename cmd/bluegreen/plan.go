@@ -33,7 +33,7 @@ func (a *app) readPlan(name string) (string, *plan.Plan, error) {
 }
 
 func (a *app) applyCommand() *cobra.Command {
-	only := ""
+	only, how := "", applyOptions{}
 	cmd := a.waits.add(&cobra.Command{
 		Use: "apply FILE", Short: "Run a release by its plan",
 		Long: `Apply stores the release in Nacos and runs it. Where the plan waits for a person, run
@@ -44,6 +44,11 @@ The release does not depend on this process. If it ends, run apply with the same
 "bluegreen run CHANNEL", on any machine; several may run at the same time. Changes of the
 file do not change a running release. --dry-run shows what apply would store;
 "bluegreen plan" shows the steps of the release.
+
+In a pipeline, add --fail-fast: apply then exits 10 when the release is aborted or has failed,
+instead of waiting for an operator. --wait lets it wait for another release that has the
+channel or one of its services. --replace puts a hotfix in the place of a release that is
+aborted, paused or has failed; the hotfix continues with the colour that is drained.
 
 A plan with stages runs stage by stage. A stage starts after the previous one was completed
 with the same text; completed stages are skipped. --stage runs one stage only, and starts it
@@ -63,10 +68,13 @@ if the plan leaves that to a person.`,
 					return usageError{err}
 				}
 			}
-			return a.applyStages(cmd.Context(), all, only != "")
+			how.isAsked = only != ""
+			return a.applyStages(cmd.Context(), all, how)
 		},
 	})
-	a.logSteps(cmd)
+	a.runnerFlags(cmd)
+	cmd.Flags().BoolVar(&how.replaces, "replace", false, "replace the channel's release if it is aborted, paused or has failed")
+	cmd.Flags().DurationVar(&how.wait, "wait", 0, "how long to wait for another release that has the channel or one of its services")
 	stageFlag(cmd, &only, "run this stage of the plan only")
 	return cmd
 }
@@ -78,8 +86,14 @@ func (a *app) runCommand() *cobra.Command {
 			return a.withRunner(cmd.Context(), func(r *run.Runner) error { return a.runRelease(cmd.Context(), r, args[0]) })
 		},
 	})
-	a.logSteps(cmd)
+	a.runnerFlags(cmd)
 	return cmd
+}
+
+// runnerFlags adds the flags of the commands that run a release.
+func (a *app) runnerFlags(cmd *cobra.Command) {
+	a.logSteps(cmd)
+	cmd.Flags().BoolVar(&a.failsFast, "fail-fast", false, "exit 10 when the release is aborted or has failed, instead of waiting for an operator")
 }
 
 func (a *app) runRelease(ctx context.Context, r *run.Runner, channel string) error {
@@ -98,7 +112,7 @@ func (a *app) runRelease(ctx context.Context, r *run.Runner, channel string) err
 
 func (a *app) withRunner(ctx context.Context, f func(r *run.Runner) error) error {
 	return a.withStore(ctx, func(s *store.Store, _ *Connection) error {
-		return f(run.NewRunner(s, run.WithAuthor(a.by), run.WithLogger(slog.New(slog.NewTextHandler(a.streams.Err, nil))), run.WithObserver(func(c run.Change) {
+		return f(run.NewRunner(s, run.WithAuthor(a.by), run.WithFailFast(a.failsFast), run.WithLogger(slog.New(slog.NewTextHandler(a.streams.Err, nil))), run.WithObserver(func(c run.Change) {
 			if a.steps != nil {
 				a.steps.change(c)
 			} else {
@@ -120,7 +134,8 @@ func (a *app) statusCommand() *cobra.Command {
 		Use: "status CHANNEL", Short: "Show the progress of the release; the exit code has it, too",
 		Long: `Status shows the release of the channel with its steps and the health of the new code. It
 exits 0 if the release is completed, 9 while it runs, 10 if a person has to act (it waits, is
-paused, has failed or was aborted, or no process runs it), and 11 if it was given up.`,
+paused, has failed or was aborted, or no process runs it), and 11 if it was given up or
+rolled back.`,
 		Args: args("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withStore(cmd.Context(), func(s *store.Store, _ *Connection) error {
@@ -168,7 +183,7 @@ func (a *app) showRelease(rec *run.Record, health *gate.Health, attended error, 
 			Faults     []store.Hold `json:"faults,omitempty"`
 		}{rec, problem, health, faults})
 	} else {
-		a.printf("%s: release %s is %s since %s\n", rec.Channel, rec.Release(), rec.State.Status, rec.Since.Format(time.RFC3339))
+		a.printf("%s: release %s is %s since %s\n", rec.Channel, rec.Release(), rec.State.StatusText(), rec.Since.Format(time.RFC3339))
 		if rec.State.Why != "" {
 			a.printf("because %s\n", rec.State.Why)
 		}
@@ -255,7 +270,7 @@ func (a *app) printRecord(rec *run.Record) error {
 	if a.machine() {
 		return a.value(rec)
 	}
-	a.printf("%s: release %s is %s\n", rec.Channel, rec.Release(), rec.State.Status)
+	a.printf("%s: release %s is %s\n", rec.Channel, rec.Release(), rec.State.StatusText())
 	writeHealth(a.streams.Out, "", rec)
 	return nil
 }

@@ -81,8 +81,8 @@ func TestApply(t *testing.T) {
 		d.must("promote checkout")
 		<-time.After(10 * time.Minute)
 		d.until("r1 is waiting")
-		d.fails("abort checkout", exitRefused, "the deployment of green has begun")
 		d.Upgrade(sdk.Green, "v3")
+		d.fails("abort checkout", exitRefused, "with the old code left", "bluegreen rollback checkout")
 		d.must("promote checkout")
 		d.until("r1 is completed")
 		if got := <-done; !strings.HasPrefix(got, "exit 0") || !strings.Contains(got, "r1 is completed") {

@@ -122,6 +122,12 @@ func writeStatus(out io.Writer, st *store.Status) {
 	table(out, rows)
 	writeColors(out, st)
 	writeProcesses(out, st)
+	if len(st.Differences) > 0 {
+		fmt.Fprintf(out, "\nWhat the new code on %s changes\n", ch.Gray())
+		for _, d := range st.Differences {
+			fmt.Fprintln(out, " ", d)
+		}
+	}
 	if len(st.Holds) > 0 {
 		fmt.Fprintln(out, "\nBlockers of the next step")
 		for _, h := range st.Holds {

@@ -18,6 +18,7 @@ import (
 type stepLog struct {
 	out       io.Writer
 	channel   string
+	skip      int64                   // changes up to this revision are not written
 	began     time.Time               // start of the present step
 	hasWarned bool                    // the last line was written at the last chance to abort
 	health    string                  // first word of the last verdict that was written
@@ -41,7 +42,7 @@ func (a *app) logSteps(cmd *cobra.Command) {
 // notable reports whether an operator must know about the event before the step ends.
 func notable(e store.Event) bool {
 	switch e := e.(type) {
-	case store.Warned, store.Revoked:
+	case store.Warned, store.Revoked, store.Compared:
 		return true
 	case store.Passed:
 		return len(e.Forced) > 0
@@ -51,6 +52,9 @@ func notable(e store.Event) bool {
 
 // change writes the line for a change of the release.
 func (l *stepLog) change(c run.Change) {
+	if c.Revision <= l.skip {
+		return
+	}
 	if l.began.IsZero() {
 		l.began = c.At
 	}
