@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,8 @@ import (
 // services lists the services of the channel in the order of their calls.
 var services = []string{"order", "payment", "stock"}
 
+const newVersion = "v2"
+
 var quiet = slog.New(slog.DiscardHandler)
 
 // cluster contains all processes.
@@ -44,6 +47,7 @@ type cluster struct {
 	sticky          atomic.Bool // a release is active, and all processes know it
 	requests        atomic.Int64
 	crossed, failed atomic.Int64
+	lastOnNew       atomic.Pointer[time.Time] // end of the last call on the new code
 	report          func(format string, args ...any)
 }
 
@@ -221,6 +225,9 @@ func (p *process) call(ctx context.Context, seen *[]sdk.Color) error {
 	if trail.Open(to.client.Activity()) {
 		defer trail.Close()
 	}
+	if to.id.Version == newVersion {
+		defer func() { p.cluster.lastOnNew.Store(new(time.Now())) }()
+	}
 	time.Sleep(2 * time.Millisecond)
 	return to.call(ctx, seen)
 }
@@ -241,7 +248,7 @@ func (f *cluster) Deploy(ctx context.Context, d run.Deployment) error {
 	ids, errs := make([]sdk.Identity, len(old)), make([]error, len(old))
 	var wg sync.WaitGroup
 	for i, p := range old {
-		ids[i] = sdk.Identity{Service: p.id.Service, Color: p.id.Color, Version: "v2"}
+		ids[i] = sdk.Identity{Service: p.id.Service, Color: p.id.Color, Version: cmp.Or(d.Versions[p.id.Service], newVersion)}
 		wg.Go(func() { errs[i] = p.close() })
 	}
 	wg.Wait()

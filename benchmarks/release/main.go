@@ -1,4 +1,4 @@
-// Command release runs one release with many simulated processes. It prints the duration of each
+// Command release runs one release and its rollback with many simulated processes. It prints the duration of each
 // step, without the time for deployments:
 //
 //	go run ./release -processes 18 [-nacos 127.0.0.1:8848]
@@ -86,7 +86,9 @@ func measure(address string, processes int, events, abort bool, out io.Writer) (
 	if abort {
 		err = t.abort(ctx, s)
 	} else {
-		err = t.release(ctx, s, f)
+		if err = t.release(ctx, s, f); err == nil {
+			err = t.rollback(ctx, s, f)
+		}
 	}
 	if err != nil {
 		return err
@@ -164,6 +166,38 @@ func (t *timer) release(ctx context.Context, s *store.Store, f *cluster) error {
 		return fmt.Errorf("the release is %s: %s", rec.State.Status, rec.State.Why)
 	}
 	fmt.Fprintf(t.out, "%-28s %7.1f s\n", "without deployments", t.total.Seconds())
+	return nil
+}
+
+// rollback takes the release back, and prints the time until the last request on its code has ended.
+func (t *timer) rollback(ctx context.Context, s *store.Store, f *cluster) error {
+	fmt.Fprintln(t.out, "\nrollback")
+	began := time.Now()
+	t.last = began
+	rec, err := run.NewRunner(s).Say(ctx, channel, run.Rollback, "")
+	if err != nil {
+		return err
+	}
+	var deployment time.Duration // the first one; the second one follows the last request
+	first, previous := rec.Revision, began
+	rec, err = run.NewRunner(s, run.WithDeployer(f), run.WithFailFast(true), run.WithObserver(func(c run.Change) {
+		if c.Input != run.Done || c.Revision < first {
+			return
+		}
+		if isDeployment(c.Step) && deployment == 0 {
+			deployment = time.Since(previous)
+		}
+		previous = time.Now()
+		t.step(c.Step, !isDeployment(c.Step))
+		f.sticky.Store(c.Step != lastShare && c.Step != string(plan.Finish))
+	})).Run(ctx, channel)
+	if err != nil {
+		return err
+	}
+	if !rec.State.Over() {
+		return fmt.Errorf("the rollback is %s: %s", rec.State.Status, rec.State.Why)
+	}
+	fmt.Fprintf(t.out, "%-28s %7.1f s\n", "last request on the new code", (f.lastOnNew.Load().Sub(began) - deployment).Seconds())
 	return nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/test/differences"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -45,12 +46,18 @@ func TestOnTheRealBroker(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, []string){
 		"cycles": testCycles, "memberships": testMemberships, "rules": testRules, "delayed": testDelayed, "many": testMany, "lane": testLane,
 		"retries": testRetries, "long group": testLongGroup, "delayed are listed": testDelayedListed, "ordered": testOrdered,
+		"new tag": different(differences.NewTag), "new group": different(differences.NewGroup),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t, []string{rocketmq.Shared(t).NameServer().Addr()})
 		})
 	}
+}
+
+// different returns a test that releases code with other subscriptions.
+func different(c differences.Case) func(*testing.T, []string) {
+	return func(t *testing.T, names []string) { differences.Run(t, c, names[0]) }
 }
 
 // TestReleases uses a separate broker, because it restarts it. The broker answers with binary

@@ -45,7 +45,7 @@ func (e *Echo) Who(ctx context.Context, in *wrapperspb.StringValue) (*wrapperspb
 		return nil, errors.New("failing as configured")
 	}
 	reply := fmt.Sprintf("%s/%s/%d/%s", c.App, cmp.Or(c.Color, c.Lane, "neutral"), c.Port, c.Version)
-	below, err := e.node.fanOut(ctx, in.GetValue())
+	below, err := e.node.fanOut(ctx, cmp.Or(in.GetValue(), c.Then))
 	if err != nil {
 		return nil, err
 	}

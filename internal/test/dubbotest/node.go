@@ -68,6 +68,7 @@ type Config struct {
 	Cluster    string   // cluster strategy of calls; "" for failover
 	Balancer   string   // load balancer of calls; "" for random
 	Retries    int      // retries of calls
+	Then       string   // plan of the calls for a request without one, see [Echo]
 	FailEvery  int      // each call with a multiple of this number fails; 0: none
 	TimeoutMs  int      // timeout of calls; 0 means 20 s, which is enough on a busy machine
 
