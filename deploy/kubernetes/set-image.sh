@@ -1,6 +1,6 @@
 #!/bin/sh
 # The deploy.command of a plan, for services with a Deployment SERVICE-COLOUR. It sets the
-# image REGISTRY/SERVICE:VERSION and the label version. After give-up, it restores OLD.
+# image REGISTRY/SERVICE:VERSION and the label version. After give-up or rollback, it restores OLD.
 # Further arguments go to kubectl. BLUE_GREEN_NACOS_ADDR names the Nacos of the release.
 #
 #   deploy: {command: deploy/kubernetes/set-image.sh registry.example 2.3.1 2.3.0 -n shop}
