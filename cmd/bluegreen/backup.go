@@ -131,8 +131,8 @@ It prints what it does with each document:
 
   from the backup     written
   from the processes  written; a process had a newer copy than the backup
-  kept                Nacos has it, in this or a newer revision
-  skipped             a plan, roster or certificate of an earlier revision of its channel
+  kept                not written: Nacos has it, in this or a newer revision
+  skipped             not written: a plan, roster or certificate of an earlier revision of its channel
   outdated            not written: processes follow a newer revision
   unchecked           not written: the channel is in a release, and no process reports
 
