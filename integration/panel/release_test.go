@@ -51,8 +51,8 @@ func TestRelease(t *testing.T) {
 		p.click("say-promote")
 		p.click("go")
 	}
-	if got := p.buttons(); stops != 6 || len(got) > 0 {
-		t.Errorf("%d stops, and buttons %q at the end; want 6 and none", stops, got)
+	if got := p.buttons(); stops != 6 || !slices.Equal(got, []string{"say-rollback"}) {
+		t.Errorf("%d stops, and buttons %q at the end; want 6 and only the rollback", stops, got)
 	}
 	p.wait("the times of the steps", at("times")+`.innerText.includes("close blue")`)
 	p.checkLayouts("finished", "en")
