@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/filter"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
+	"go.opentelemetry.io/otel/propagation"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/attributes"
 	"github.com/bluegreen-go/bluegreen/internal/routing/route"
@@ -43,7 +45,7 @@ func (f *clientFilter) Invoke(ctx context.Context, invoker base.Invoker, inv bas
 	if url != nil && strings.Contains(url.GetParam(constant.ReferenceFilterKey, ""), constant.OTELClientTraceKey) {
 		ctx = tracing.ContextWithBaggage(ctx, text)
 	}
-	renewBaggage(inv, text)
+	renewBaggage(inv, text, url != nil && url.GetParam(registry.KeyService, "") == "")
 	if c == nil {
 		return f.forward(ctx, invoker, inv)
 	}
@@ -123,26 +125,43 @@ func dropStale(trail *tracing.Trail, inv base.Invocation) {
 	if stale, ok := inv.GetAttachment(tracing.Key); ok && stale != "" {
 		inv.SetAttachment(tracing.Key, "")
 	}
-	renewBaggage(inv, "")
+	renewBaggage(inv, "", false)
 }
 
-// renewBaggage replaces the decision in an existing baggage attachment with text. dubbo-go writes
-// new baggage only in its OpenTelemetry filter. Without this filter, a handler's context would
-// forward the baggage of the incoming request.
-func renewBaggage(inv base.Invocation, text string) {
-	var stale []string
-	switch v := inv.GetAttachmentInterface(baggageKey).(type) {
-	case string:
-		stale = []string{v}
-	case []string:
-		stale = v
-	}
-	for _, header := range stale {
-		if strings.Contains(header, tracing.Key) {
-			inv.SetAttachment(baggageKey, tracing.RenewBaggage(stale, text))
-			return
+// renewBaggage replaces the decision in the baggage attachment with text. dubbo-go writes new baggage
+// only in its OpenTelemetry filter. Without this filter, a handler's context would forward the
+// baggage of the incoming request.
+//
+// If the attachment has no decision, only an instance without the SDK gets one: its OpenTelemetry
+// passes the baggage on. Other instances do not need it, and an attachment costs ten allocations.
+func renewBaggage(inv base.Invocation, text string, isPlain bool) {
+	if headers := baggageOf(inv); isPlain || hasDecision(headers) {
+		if renewed := tracing.RenewBaggage(headers, text); len(headers) != 1 || headers[0] != renewed {
+			inv.SetAttachment(baggageKey, renewed)
 		}
 	}
+}
+
+func baggageOf(inv base.Invocation) []string {
+	switch v := inv.GetAttachmentInterface(baggageKey).(type) {
+	case string:
+		return []string{v}
+	case []string:
+		return v
+	}
+	return nil
+}
+
+func hasDecision(baggage []string) bool {
+	return slices.ContainsFunc(baggage, func(header string) bool { return strings.Contains(header, tracing.Key) })
+}
+
+// decisionInBaggage returns the decisions that a caller with only OpenTelemetry has passed on.
+func decisionInBaggage(inv base.Invocation) (text string, found bool) {
+	if headers := baggageOf(inv); hasDecision(headers) {
+		text = tracing.FromBaggage(propagation.Baggage{}.Extract(context.Background(), propagation.MapCarrier{baggageKey: strings.Join(headers, ",")}))
+	}
+	return text, text != ""
 }
 
 // baggageKey is the attachment that holds W3C baggage.
@@ -204,6 +223,9 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 	defer f.running.Add(-1)
 	defer f.tracer.Client().Activity().Track("", inv.MethodName()).End()
 	text, found := inv.GetAttachment(tracing.Key)
+	if !found {
+		text, found = decisionInBaggage(inv)
+	}
 	if !found && f.tracer.Client().Rules().Asks() { // the caller has no SDK: this process decides the request
 		ctx = tracing.ContextWithAttributes(ctx, attachments(inv))
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -94,7 +95,25 @@ func (s *Stamper) Stamp(ctx context.Context, topic string, msg Message, attribut
 	msg.Set(tracing.Key, text)
 	msg.Set(mq.KeyEpoch, property)
 	s.fit(ctx, topic, msg, fields)
+	if slices.Contains(fields, baggageKey) && !slices.Contains(fields, tracing.Key) { // [tracing.Propagator] does it by itself
+		renewBaggage(msg)
+	}
 	return ctx
+}
+
+// baggageKey is the property that holds W3C baggage.
+const baggageKey = "baggage"
+
+// renewBaggage copies the decisions of a message into its baggage if there is room, so that a
+// consumer with only OpenTelemetry passes them on.
+func renewBaggage(msg Message) {
+	text, old := msg.Get(tracing.Key), msg.Get(baggageKey)
+	if text == "" && !strings.Contains(old, tracing.Key) {
+		return
+	}
+	if msg.Set(baggageKey, tracing.RenewBaggage([]string{old}, text)); msg.Excess() > 0 {
+		msg.Set(baggageKey, tracing.RenewBaggage([]string{old}, ""))
+	}
 }
 
 // request returns the request to which a message belongs. This is the request of ctx, with added
@@ -169,6 +188,9 @@ func (s *Stamper) Receive(ctx context.Context, msg propagation.TextMapCarrier) (
 	}
 	rules, self := s.tracer.Client().Rules(), s.self()
 	text, member := msg.Get(tracing.Key), tracing.FromBaggage(ctx)
+	if text == "" && member == "" && strings.Contains(msg.Get(baggageKey), tracing.Key) { // from a producer with only OpenTelemetry
+		text = tracing.FromBaggage(propagation.Baggage{}.Extract(context.Background(), msg))
+	}
 	serving, servingMember := mq.ServingText(rules, self, text), mq.ServingText(rules, self, member)
 	if serving != text || servingMember != member {
 		s.corrected.Add(1)
