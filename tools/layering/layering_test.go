@@ -16,7 +16,7 @@ var (
 )
 
 // product lists the packages that are linked into services or into the operator's programs.
-var product = []string{"/", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/control"}
+var product = []string{"/", "/bghttp", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/control"}
 
 // core lists the packages of sdk that work without a server.
 var core = []string{"/sdk$", "/sdk/condition", "/sdk/health", "/sdk/line"}
@@ -74,6 +74,11 @@ var rules = []rule{
 		name: "mq never knows another adapter", from: []string{"/mq"}, only: []string{"/sdk", "/tracing"},
 		why:    "adapters are chosen one by one",
 		breaks: pkg{path: "/mq", deps: []string{"/sdk", "/registry"}},
+	},
+	{
+		name: "bghttp knows registry, and no other adapter", from: []string{"/bghttp"}, only: []string{"/sdk", "/tracing", "/registry"},
+		why:    "adapters are chosen one by one",
+		breaks: pkg{path: "/bghttp", deps: []string{"/sdk", "/rpc"}},
 	},
 	{
 		name: "job never knows another adapter", from: []string{"/job"}, only: []string{"/sdk", "/tracing"},

@@ -1,0 +1,10 @@
+// Package bghttp is for HTTP services, with net/http or a framework on top of it. It registers a
+// server in Nacos and finds the instances of other services, so that requests stay on their colour.
+//
+//	app := bluegreen.MustStart("order")
+//	client := &http.Client{Transport: bghttp.Transport(app, nil, "stock")} // calls http://stock/…
+//	err := bghttp.ListenAndServe(app, &http.Server{Addr: ":8080", Handler: handler})
+//
+// It uses the Nacos of the process, and the default group there. For another registry or more
+// settings, use [registry.Follow] and package [pick].
+package bghttp

@@ -1,0 +1,86 @@
+package bghttp
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/registry/pick"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+)
+
+// Transport returns a transport that sends a request for http://SERVICE/… to an instance of that
+// service with the colour of the request, see [pick.Service.Transport]. Requests for other hosts go to
+// base unchanged, without decisions. A nil base means [http.DefaultTransport].
+//
+// The process watches the services from now on. A request waits until the address of Nacos is known.
+func Transport(app App, base http.RoundTripper, services ...string) http.RoundTripper {
+	if base == nil {
+		base = http.DefaultTransport
+	}
+	t := &transport{base: base, services: map[string]http.RoundTripper{}, names: services, ready: make(chan struct{})}
+	app.OnNacos(func(cfg nacos.Config) error {
+		defer close(t.ready)
+		t.err = t.watch(app, cfg)
+		return t.err
+	})
+	return t
+}
+
+type transport struct {
+	base  http.RoundTripper
+	names []string
+
+	ready    chan struct{} // closed when the fields below are set
+	services map[string]http.RoundTripper
+	err      error
+}
+
+func (t *transport) watch(app App, cfg nacos.Config) error {
+	client := app.Tracer().Client()
+	c, err := connect(client, cfg)
+	if err != nil {
+		return err
+	}
+	n := registry.Decorate(c.inner, client, c.option)
+	for _, name := range t.names {
+		s, err := pick.Open(app.Tracer(), n, "", name)
+		if err != nil {
+			return err
+		}
+		t.services[name] = s.Transport(t.base)
+	}
+	return nil
+}
+
+// RoundTrip implements [http.RoundTripper].
+func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if !slices.Contains(t.names, r.URL.Host) {
+		return t.base.RoundTrip(r)
+	}
+	if err := t.awaitReady(r.Context()); err != nil {
+		if r.Body != nil {
+			_ = r.Body.Close() // required of a RoundTripper
+		}
+		return nil, fmt.Errorf("bluegreen: service %s: %w", r.URL.Host, err)
+	}
+	return t.services[r.URL.Host].RoundTrip(r)
+}
+
+func (t *transport) awaitReady(ctx context.Context) error {
+	select {
+	case <-t.ready:
+		return t.err
+	case <-ctx.Done():
+		return fmt.Errorf("its instances are not known yet: %w", context.Cause(ctx))
+	}
+}
+
+// CloseIdleConnections closes the idle connections of the base transport.
+func (t *transport) CloseIdleConnections() {
+	if base, ok := t.base.(interface{ CloseIdleConnections() }); ok {
+		base.CloseIdleConnections()
+	}
+}
