@@ -2,6 +2,7 @@
 
 GO ?= go
 FUZZTIME ?= 10s
+GOVULNCHECK ?= golang.org/x/vuln/cmd/govulncheck@v1.10.0
 
 # Folders with a go.mod of their own, next to the module itself.
 MODULES := tools integration benchmarks benchmarks/parts benchmarks/lanes deploy/kubernetes deploy/prometheus
@@ -18,7 +19,7 @@ RACY := github.com/nacos-group/nacos-sdk-go|dubbo.apache.org/dubbo-go|github.com
 SEQUENTIAL := sdk/condition|internal/input/[a-z]+
 
 .DEFAULT_GOAL := help
-.PHONY: help test race lint integration other-servers soak shop fuzz bench figures clean
+.PHONY: help test race lint vuln integration other-servers soak shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -48,6 +49,10 @@ lint: bin/golangci-lint ## gofmt, golangci-lint (pinned), package arrows, docume
 bin/golangci-lint: tools/go.mod
 	@echo 'building golangci-lint: takes some minutes, once'
 	$(GO) build -C tools -ldflags='-s -w' -o $(CURDIR)/bin/ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+
+# The other modules are not linked into services or the command.
+vuln: ## Published advisories for the code that the module calls; needs a network, or VULNFLAGS="-db file:///copy"
+	$(GO) run $(GOVULNCHECK) $(VULNFLAGS) ./...
 
 integration: ## Suites against a real Nacos, RocketMQ and ZooKeeper; needs JDK 17, Maven and Chromium
 	cd integration && $(GO) run ./cmd/suites
