@@ -32,7 +32,7 @@ linters:
       rules:
         libraries:
           list-mode: lax
-          files: ["**/sdk/**", "**/tracing/**", "**/registry/**", "**/rpc/**", "**/mq/**", "**/job/**", "**/control/**", "!$test"]
+          files: ["**/sdk/**", "**/tracing/**", "**/registry/**", "**/rpc/**", "**/bggrpc/**", "**/mq/**", "**/job/**", "**/control/**", "!$test"]
           deny:
             - pkg: github.com/bluegreen-go/bluegreen/devstack
               desc: test servers do not belong in a service
@@ -42,7 +42,7 @@ linters:
               desc: it registers flags in the service's binary
         no-dubbo:
           list-mode: lax
-          files: ["**/sdk/**", "**/tracing/**", "**/registry/**", "**/mq/**", "**/job/**", "**/control/**", "!$test"]
+          files: ["**/sdk/**", "**/tracing/**", "**/registry/**", "**/bggrpc/**", "**/mq/**", "**/job/**", "**/control/**", "!$test"]
           deny:
             - pkg: dubbo.apache.org/dubbo-go
               desc: only rpc knows dubbo-go

@@ -16,7 +16,7 @@ var (
 )
 
 // product lists the packages that are linked into services or into the operator's programs.
-var product = []string{"/", "/bghttp", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/control"}
+var product = []string{"/", "/bggrpc", "/bghttp", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/control"}
 
 // core lists the packages of sdk that work without a server.
 var core = []string{"/sdk$", "/sdk/condition", "/sdk/health", "/sdk/line"}
@@ -86,9 +86,15 @@ var rules = []rule{
 		breaks: pkg{path: "/job/nacos", deps: []string{"/sdk", "/mq"}},
 	},
 	{
-		name: "rpc to registry is the one arrow between adapters", from: []string{"/rpc"}, only: []string{"/sdk", "/tracing", "/registry"},
+		name: "rpc knows no adapter but registry", from: []string{"/rpc"}, only: []string{"/sdk", "/tracing", "/registry"},
 		why:    "adapters are chosen one by one",
 		breaks: pkg{path: "/rpc", deps: []string{"/sdk", "/job"}},
+	},
+	{
+		name: "bggrpc knows no adapter but registry", from: []string{"/bggrpc"}, only: []string{"/sdk", "/tracing", "/registry"},
+		never:  slices.Concat(dubbo, rocketmq, zookeeper, otelSDK),
+		why:    "a service with grpc-go links no other middleware",
+		breaks: pkg{path: "/bggrpc", deps: []string{"/sdk", "dubbo.apache.org/dubbo-go/v3/common"}},
 	},
 	{
 		name: "workarounds know sdk only", from: []string{"/rpc/internal/workaround"}, only: []string{"/sdk"},

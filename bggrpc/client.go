@@ -1,0 +1,175 @@
+package bggrpc
+
+import (
+	"context"
+	"strings"
+	"sync"
+
+	"go.opentelemetry.io/otel/baggage"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/balancer"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// NewClient is like grpc.NewClient with [DialOptions]. It starts to connect at once, so that a release
+// waits for this caller even before its first call. The caller closes the connection.
+func NewClient(app App, target string, opts ...grpc.DialOption) (*grpc.ClientConn, error) {
+	conn, err := grpc.NewClient(target, DialOptions(app, opts...)...)
+	if err != nil {
+		return nil, err
+	}
+	conn.Connect()
+	return conn, nil
+}
+
+// DialOptions returns the options for a connection, followed by others. Its calls carry the decisions
+// of their requests. With the target nacos:///RECORD or nacos:///RECORD?group=GROUP, each call goes to
+// a ready instance of the decided colour. With other targets, calls go to all addresses in turn.
+//
+// A service config in others replaces the one of these options, so it must name the balancer:
+//
+//	{"loadBalancingConfig": [{"bluegreen": {}}], "methodConfig": […]}
+//
+// Otherwise calls ignore the colour, so a release of the called service waits and names this caller.
+func DialOptions(app App, others ...grpc.DialOption) []grpc.DialOption {
+	p := processOf(app)
+	return append([]grpc.DialOption{
+		grpc.WithResolvers(resolverBuilder{p}),
+		grpc.WithDefaultServiceConfig(`{"loadBalancingConfig": [{"` + balancerName + `": {}}]}`),
+		grpc.WithChainUnaryInterceptor(p.callUnary),
+		grpc.WithChainStreamInterceptor(p.callStream),
+	}, others...)
+}
+
+// DialOptionsAs returns [DialOptions] as options of a framework that wraps them one by one, such as
+// go-zero with zrpc.WithDialOption.
+func DialOptionsAs[T any](app App, wrap func(grpc.DialOption) T) (wrapped []T) {
+	for _, o := range DialOptions(app) {
+		wrapped = append(wrapped, wrap(o))
+	}
+	return wrapped
+}
+
+// call is one call with all its attempts, and the context through which the picker finds it.
+type call struct {
+	context.Context
+	route      *route.Call
+	text       string // the decisions in the metadata
+	hasBaggage bool   // the decisions are also in the baggage
+	done       func(balancer.DoneInfo)
+}
+
+type callKey struct{}
+
+// Value implements context.Context.
+func (c *call) Value(key any) any {
+	if key == (callKey{}) {
+		return c
+	}
+	return c.Context.Value(key)
+}
+
+func (p *process) callUnary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+	c := p.beginCall(ctx, cc.Target(), method)
+	if c == nil {
+		return invoke(ctx, method, req, reply, cc, opts...)
+	}
+	defer c.route.End()
+	err := invoke(c, method, req, reply, cc, opts...)
+	if isFailure(err) {
+		c.route.Fail()
+	}
+	return err
+}
+
+func (p *process) callStream(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	c := p.beginCall(ctx, cc.Target(), method)
+	if c == nil {
+		return open(ctx, desc, cc, method, opts...)
+	}
+	c.route.Hold()
+	var once sync.Once
+	end := func(err error) {
+		once.Do(func() {
+			if isFailure(err) {
+				c.route.Fail()
+			}
+			c.route.End()
+		})
+	}
+	stream, err := open(c, desc, cc, method, append([]grpc.CallOption{grpc.OnFinish(end)}, opts...)...)
+	if err != nil {
+		end(err) // a later interceptor may have failed before grpc-go saw the call
+	}
+	return stream, err
+}
+
+// beginCall starts a call of the request in ctx, or of a new request. It returns nil if there is
+// nothing to decide.
+func (p *process) beginCall(ctx context.Context, target, method string) *call {
+	if isInfrastructure(method) {
+		return nil
+	}
+	p.tracer.Wait(ctx)
+	ctx, trail := p.trailOf(ctx)
+	if trail == nil {
+		return nil
+	}
+	c := &call{route: p.calls.Start(ctx, p.tracer, trail), text: trail.Text()}
+	c.done = c.countAttempt
+	c.Context = p.withDecisions(ctx, c, method, strings.HasPrefix(target, scheme+":"))
+	return c
+}
+
+// trailOf returns the trail of the request from the context. If there is none, it creates one from the
+// metadata, which a handler may have passed on without its context, or else starts a new request.
+func (p *process) trailOf(ctx context.Context) (context.Context, *tracing.Trail) {
+	if tracing.FromContext(ctx) == nil && p.client.Rules().AnyActive() {
+		if md, _ := metadata.FromOutgoingContext(ctx); last(md[tracing.Key]) != "" {
+			return p.tracer.ReceiveDirect(ctx, last(md[tracing.Key]))
+		}
+	}
+	return p.tracer.Start(ctx, nil)
+}
+
+// withDecisions returns a context whose outgoing metadata carry the decisions. It replaces those that
+// were copied from the incoming call. isRouted means that the SDK chooses the instance.
+//
+// A header that differs in each request costs grpc-go about 5 % of a call. So withDecisions adds
+// baggage only if the receiver may lack this package, or if the call has baggage anyway.
+func (p *process) withDecisions(ctx context.Context, c *call, method string, isRouted bool) context.Context {
+	md, _ := metadata.FromOutgoingContext(ctx) // a copy
+	c.hasBaggage = !isRouted || p.needsBaggage.Load() || md[baggageKey] != nil
+	if baggage.FromContext(ctx).Len() > 0 { // OpenTelemetry replaces the header with the baggage of the context
+		ctx, c.hasBaggage = tracing.ContextWithBaggage(ctx, c.text), true
+	}
+	pairs := append(make([]string, 0, 8), tracing.Key, c.text)
+	if c.hasBaggage {
+		pairs = append(pairs, baggageKey, tracing.RenewBaggage(md[baggageKey], c.text))
+	}
+	if isRouted {
+		pairs = append(pairs, tracing.TargetKey, method)
+	}
+	trail := c.route.Trail()
+	if header := p.client.Rules().LaneHeader(); header != "" && trail.Lane() != "" {
+		pairs = append(pairs, header, trail.Lane())
+	}
+	if md == nil {
+		return metadata.AppendToOutgoingContext(ctx, pairs...)
+	}
+	delete(md, tracing.TargetKey)
+	for i := 0; i < len(pairs); i += 2 {
+		md.Set(pairs[i], pairs[i+1])
+	}
+	return metadata.NewOutgoingContext(ctx, md)
+}
+
+// countAttempt counts the result of an attempt for the gate health.
+func (c *call) countAttempt(info balancer.DoneInfo) {
+	if info.BytesSent { // otherwise the connection closed after the pick, and grpc-go picks again
+		c.route.Attempted(isFailure(info.Err))
+	}
+}

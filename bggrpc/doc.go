@@ -1,0 +1,11 @@
+// Package bggrpc is the adapter for grpc-go. It registers servers in Nacos, finds their instances
+// for callers, and keeps the calls of a request on one colour.
+//
+//	app := bluegreen.MustStart("order")
+//	stock, err := bggrpc.NewClient(app, "nacos:///stock.grpc", credentials) // in place of grpc.NewClient
+//	server := grpc.NewServer(bggrpc.ServerOptions(app)...)
+//	err = bggrpc.Serve(app, server, listener) // in place of server.Serve
+//
+// Frameworks that create servers and connections themselves, such as Kratos and go-zero, use
+// [ServerOptions], [Register] and [DialOptions].
+package bggrpc

@@ -1,0 +1,38 @@
+package bggrpc
+
+import (
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// interfaceOf returns the name of the gRPC service in a method name such as /shop.Stock/Reserve.
+func interfaceOf(method string) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(method, "/"), "/")
+	return name
+}
+
+// isInfrastructure reports whether a method belongs to health checks or other services of gRPC
+// itself. Such calls are no requests: a drain must not wait for the endless stream of a health check.
+func isInfrastructure(method string) bool {
+	rest, ok := strings.CutPrefix(method, "/grpc.")
+	return ok && (strings.HasPrefix(rest, "health.") || strings.HasPrefix(rest, "reflection.") || strings.HasPrefix(rest, "channelz."))
+}
+
+// isFailure reports whether an error is a fault of the server, by the same codes as OpenTelemetry.
+// Other errors, such as NotFound, are correct responses to the request.
+func isFailure(err error) bool {
+	if err == nil {
+		return false
+	}
+	s, ok := status.FromError(err)
+	if !ok {
+		s = status.FromContextError(err)
+	}
+	switch s.Code() {
+	case codes.Unknown, codes.DeadlineExceeded, codes.Unimplemented, codes.Internal, codes.Unavailable, codes.DataLoss:
+		return true
+	}
+	return false
+}

@@ -1,0 +1,176 @@
+package bggrpc
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"google.golang.org/grpc/balancer"
+	"google.golang.org/grpc/balancer/endpointsharding"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/bluegreen-go/bluegreen/internal/routing/balance"
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// endpoint is an instance with the state of its connection.
+type endpoint struct {
+	*instance
+	state balancer.State
+}
+
+func classOfEndpoint(e *endpoint) view.Class { return e.class }
+
+// picker picks the colour first, and then a ready connection of that colour by weight. grpc-go gets a
+// new picker whenever an instance or a connection changes.
+//
+// An instance that is still connecting counts as live, so a call waits for it instead of leaving its
+// colour. An instance whose connection or health check has failed does not count.
+type picker struct {
+	process  *process
+	record   string
+	live     *view.View[*endpoint]
+	services []string            // of the live instances
+	ready    map[string]sdk.Live // by service: the colours that have a ready connection outside of lanes
+	failed   balancer.Picker     // returns the error of a failed connection; nil: there is none
+
+	choices sync.Map // *choice, by the address of the first element of a list in a view
+	without sync.Map // *view.View[*endpoint], by the side that it omits
+}
+
+// side is one colour of a service.
+type side struct {
+	service string
+	color   sdk.Color
+}
+
+func newPicker(process *process, record string, instances []*instance, children []endpointsharding.ChildState) *picker {
+	states := make(map[string]balancer.State, len(children))
+	for _, child := range children {
+		states[child.Endpoint.Addresses[0].Addr] = child.State
+	}
+	p := &picker{process: process, record: record, ready: map[string]sdk.Live{}}
+	var live []*endpoint
+	for _, in := range instances {
+		state := states[in.address] // an instance without a connection yet counts as idle
+		if state.ConnectivityState == connectivity.TransientFailure {
+			p.failed = state.Picker
+			continue
+		}
+		live = append(live, &endpoint{in, state})
+		if state.ConnectivityState == connectivity.Ready && in.class.Lane == "" {
+			p.ready[in.class.Service] |= sdk.LiveOf(in.class.Color)
+		}
+	}
+	p.live = view.New(live, classOfEndpoint)
+	p.live.Services(func(name string, _ sdk.Live) { p.services = append(p.services, name) })
+	return p
+}
+
+// Pick implements balancer.Picker. It runs once for each attempt, and again whenever an attempt that
+// waits gets a new picker. Its errors have no status, so grpc-go applies WaitForReady and retries.
+func (p *picker) Pick(info balancer.PickInfo) (balancer.PickResult, error) {
+	p.process.recordCall(info.Ctx, info.FullMethodName)
+	if len(p.live.All()) == 0 {
+		if p.failed != nil {
+			return p.failed.Pick(info)
+		}
+		return balancer.PickResult{}, fmt.Errorf("bluegreen: Nacos lists no instance of %s", p.record)
+	}
+	c, _ := info.Ctx.Value(callKey{}).(*call)
+	if c == nil {
+		e, err := p.pickReady(p.live.Baseline())
+		if err != nil {
+			return balancer.PickResult{}, err
+		}
+		return e.state.Picker.Pick(info)
+	}
+	picked := route.Pick(c.route, p.providing(info.FullMethodName))
+	if d := picked.Decision; d.Refused {
+		return balancer.PickResult{}, fmt.Errorf("bluegreen: no live %s instance of service %s (channel %s, decided at revision %d, whenEmpty: fail)",
+			d.From, picked.Service, d.Channel, d.Revision)
+	}
+	e, err := p.pickReady(picked.Instances)
+	if err != nil {
+		return balancer.PickResult{}, err
+	}
+	result, err := e.state.Picker.Pick(info)
+	result.Done = c.done // pick_first sets none
+	if text := c.route.Trail().Text(); text != c.text || !e.hasAdapter && !c.hasBaggage {
+		// A channel was decided or the instance appeared after the metadata were written. Receivers use
+		// the last value.
+		result.Metadata = metadata.Pairs(tracing.Key, text, baggageKey, tracing.RenewBaggage(nil, text))
+	}
+	return result, err
+}
+
+// providing returns the live instances without those of a colour that lacks the interface of a method.
+// An instance stays if its process reports no interfaces, because the rules then know nothing about it.
+func (p *picker) providing(method string) *view.View[*endpoint] {
+	rules := p.process.client.Rules()
+	for _, service := range p.services {
+		ch := rules.ActiveChannel(service)
+		if ch == nil || ch.Lacks == nil {
+			continue
+		}
+		for _, color := range sdk.Colors {
+			if slices.Contains(ch.LackOf(color).Interfaces, interfaceOf(method)) {
+				return p.omitting(side{service, color})
+			}
+		}
+	}
+	return p.live
+}
+
+func (p *picker) omitting(s side) *view.View[*endpoint] {
+	if v, ok := p.without.Load(s); ok {
+		return v.(*view.View[*endpoint])
+	}
+	v := p.live
+	if left := slices.DeleteFunc(slices.Clone(v.All()), func(e *endpoint) bool {
+		return e.hasAdapter && e.class.Lane == "" && s == side{e.class.Service, e.class.Color}
+	}); len(left) > 0 {
+		v = view.New(left, classOfEndpoint)
+	}
+	p.without.Store(s, v)
+	return v
+}
+
+// choice contains the ready connections among some instances.
+type choice struct {
+	ready   []*endpoint
+	weights *balance.Table // nil: no connection is ready
+}
+
+// pickReady picks a ready connection. endpoints must be a list of a view, which is never empty and the
+// same slice in every call.
+func (p *picker) pickReady(endpoints []*endpoint) (*endpoint, error) {
+	cached, ok := p.choices.Load(&endpoints[0])
+	if !ok {
+		cached = newChoice(endpoints)
+		p.choices.Store(&endpoints[0], cached)
+	}
+	c := cached.(*choice)
+	if c.weights == nil {
+		return nil, balancer.ErrNoSubConnAvailable
+	}
+	return c.ready[c.weights.Pick()], nil
+}
+
+func newChoice(endpoints []*endpoint) *choice {
+	c := &choice{}
+	var weights []int64
+	for _, e := range endpoints {
+		if e.state.ConnectivityState == connectivity.Ready {
+			c.ready, weights = append(c.ready, e), append(weights, e.weight)
+		}
+	}
+	if len(weights) > 0 {
+		c.weights = balance.NewTable(weights)
+	}
+	return c
+}

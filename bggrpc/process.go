@@ -1,0 +1,205 @@
+package bggrpc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/clients"
+
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
+	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// App is a process that takes part in blue-green releases. bluegreen.Start returns one.
+type App interface {
+	Tracer() *tracing.Tracer
+	OnNacos(func(nacos.Config) error)
+	Serve(func() error) error
+}
+
+// process contains what the servers and connections of a process share.
+type process struct {
+	app    App
+	tracer *tracing.Tracer
+	client *sdk.Client
+	calls  route.Starter
+
+	addParts    sync.Once
+	addFailures sync.Once
+
+	connect sync.Once
+	opened  chan struct{} // closed when naming is set
+	naming  *registry.Naming
+	stopped chan struct{} // closed when the process has stopped
+
+	needsBaggage atomic.Bool  // Nacos has listed an instance without this package
+	timeout      atomic.Int64 // the longest time that a call was given, as a time.Duration
+	methods      sync.Map     // the called methods, as keys
+
+	mu         sync.Mutex
+	records    map[recordName]*record
+	resolvers  map[*nacosResolver]bool
+	interfaces map[string][]string // the provided methods, by interface
+	references map[string]bool
+}
+
+type processKey struct{}
+
+// processOf returns the shared data of a process, and creates them at the first call.
+func processOf(app App) *process {
+	client := app.Tracer().Client()
+	p := client.Shared(processKey{}, func() any {
+		return &process{
+			app: app, tracer: app.Tracer(), client: client, opened: make(chan struct{}), stopped: make(chan struct{}),
+			records: map[recordName]*record{}, resolvers: map[*nacosResolver]bool{},
+			interfaces: map[string][]string{}, references: map[string]bool{},
+		}
+	}).(*process)
+	p.addParts.Do(func() {
+		client.AddPart("rpc", p) // control reads the client timeout of every RPC framework under this name
+		client.AddPart(inventory.Section, inventory.Part(p.inventory))
+		client.OnShutdown(sdk.StopClients, "grpc", func(context.Context) error { close(p.stopped); return nil })
+	})
+	return p
+}
+
+var errStopped = errors.New("the process has stopped")
+
+// awaitNaming returns the naming client of the process. It blocks until the address of Nacos is
+// known. If the client cannot be created, the process stops with that error.
+func (p *process) awaitNaming(ctx context.Context) (*registry.Naming, error) {
+	p.connect.Do(func() { p.app.OnNacos(p.openNaming) })
+	select {
+	case <-p.opened:
+		return p.naming, nil
+	case <-p.stopped:
+		return nil, errStopped
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+func (p *process) openNaming(cfg nacos.Config) error {
+	dir, err := os.MkdirTemp(cfg.CacheDir, "bluegreen-naming-")
+	if err != nil {
+		return fmt.Errorf("bggrpc: connect to the registry: %w", err)
+	}
+	param, err := cfg.ClientParam(dir)
+	if err != nil {
+		return errors.Join(fmt.Errorf("bggrpc: connect to the registry: %w", err), naming.RemoveAll(dir))
+	}
+	inner, err := clients.NewNamingClient(param)
+	if err != nil {
+		return errors.Join(fmt.Errorf("bggrpc: connect to the registry: %w", err), naming.RemoveAll(dir))
+	}
+	p.naming = registry.Decorate(inner, p.client,
+		registry.WithServers(param.ServerConfigs, *param.ClientConfig), registry.WithFarewell(registry.DefaultFarewell))
+	close(p.opened)
+	closeNaming := sync.OnceValue(func() error {
+		err := p.naming.Shutdown(context.Background()) // has already run, unless the process stopped while it connected
+		registry.CloseClient(inner)
+		return errors.Join(err, naming.RemoveAll(dir))
+	})
+	p.client.OnShutdown(sdk.StopClients, "grpc registry", func(context.Context) error { return closeNaming() })
+	select {
+	case <-p.stopped: // the hook may have come too late
+		return closeNaming()
+	default:
+		return nil
+	}
+}
+
+var (
+	_ sdk.Observer    = (*process)(nil)
+	_ sdk.SectionPart = (*process)(nil)
+)
+
+// Behind implements sdk.Part. It returns the colours for which a connection is not ready.
+func (p *process) Behind(ch *sdk.Channel) (blockers []string) {
+	for _, r := range p.activeResolvers() {
+		blockers = append(blockers, r.behind(ch)...)
+	}
+	slices.Sort(blockers)
+	return slices.Compact(blockers)
+}
+
+// Observe implements sdk.Observer.
+func (p *process) Observe() (seen sdk.Sights) {
+	for _, r := range p.activeResolvers() {
+		if v := r.listed.View(); v != nil {
+			v.Sights(&seen, func(in *instance) (string, bool) { return in.address, true })
+		}
+	}
+	return seen
+}
+
+func (p *process) activeResolvers() []*nacosResolver {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Collect(maps.Keys(p.resolvers))
+}
+
+// Control assumes defaultTimeout for every caller, and waits for no call longer than maxTimeout.
+const (
+	defaultTimeout = 3 * time.Second
+	maxTimeout     = 20 * time.Second
+)
+
+// Section implements sdk.SectionPart. It tells control how long a call can last.
+func (p *process) Section() any {
+	if timeout := time.Duration(p.timeout.Load()); timeout > 0 {
+		return struct{ ClientTimeout time.Duration }{timeout}
+	}
+	return nil
+}
+
+// recordCall adds the interface and the timeout of a call to the report. grpc-go has no list of
+// either, so the process learns them from its calls.
+func (p *process) recordCall(ctx context.Context, method string) {
+	if _, isKnown := p.methods.Load(method); !isKnown {
+		p.methods.Store(strings.Clone(method), nil)
+		if !isInfrastructure(method) {
+			p.addReference(interfaceOf(method))
+		}
+	}
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return
+	}
+	// Whole seconds limit the number of reports.
+	timeout := (min(time.Until(deadline), maxTimeout) + time.Second - 1).Truncate(time.Second)
+	for known := p.timeout.Load(); timeout > max(defaultTimeout, time.Duration(known)); known = p.timeout.Load() {
+		if p.timeout.CompareAndSwap(known, int64(timeout)) {
+			p.client.Recheck()
+		}
+	}
+}
+
+func (p *process) addReference(name string) {
+	p.mu.Lock()
+	isKnown := p.references[name]
+	p.references[name] = true
+	p.mu.Unlock()
+	if !isKnown {
+		p.client.Recheck()
+	}
+}
+
+func (p *process) inventory() inventory.Inventory {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return inventory.Inventory{Interfaces: maps.Clone(p.interfaces), References: slices.Sorted(maps.Keys(p.references))}
+}

@@ -1,0 +1,229 @@
+package bggrpc
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+	"google.golang.org/grpc/attributes"
+	"google.golang.org/grpc/resolver"
+
+	"github.com/bluegreen-go/bluegreen/internal/routing/route"
+	"github.com/bluegreen-go/bluegreen/internal/routing/view"
+	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+const scheme = "nacos"
+
+// recordName identifies a list of instances in Nacos.
+type recordName struct{ group, name string }
+
+// instance is a server that Nacos lists.
+type instance struct {
+	address    string
+	class      view.Class
+	weight     int64
+	hasAdapter bool // see keyAdapter
+}
+
+func classOfInstance(in *instance) view.Class { return in.class }
+
+// instancesOf returns the instances of a record that may be called.
+func instancesOf(record string, list []model.Instance) []*instance {
+	instances := make([]*instance, 0, len(list))
+	for _, in := range list {
+		if !in.Enable || !in.Healthy {
+			continue
+		}
+		color, _ := sdk.ParseColor(in.Metadata[registry.KeyColor]) // an unknown colour counts as neutral
+		instances = append(instances, &instance{
+			address: net.JoinHostPort(in.Ip, strconv.FormatUint(in.Port, 10)),
+			class: view.Class{
+				Service: cmp.Or(in.Metadata[registry.KeyService], strings.TrimSuffix(record, ".grpc")),
+				Color:   color, Lane: in.Metadata[registry.KeyLane], Version: in.Metadata[registry.KeyVersion],
+			},
+			weight:     int64(in.Weight * 100), // the smallest weight in Nacos is 0.01
+			hasAdapter: in.Metadata[keyAdapter] != "",
+		})
+	}
+	return instances
+}
+
+// record is a subscription that all connections to one record share. It lasts as long as the process,
+// because nacos-sdk-go would answer a second subscription with the last list of the first one.
+type record struct {
+	mu        sync.Mutex // held while the resolvers are updated
+	resolvers []*nacosResolver
+	isKnown   bool
+	instances []*instance
+	err       error
+}
+
+// subscribe returns the subscription to a record, and starts it at the first call.
+func (p *process) subscribe(name recordName) *record {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if rec := p.records[name]; rec != nil {
+		return rec
+	}
+	rec := &record{}
+	p.records[name] = rec
+	go func() {
+		param := &vo.SubscribeParam{GroupName: name.group, ServiceName: name.name, SubscribeCallback: func(list []model.Instance, err error) {
+			if err == nil {
+				rec.setInstances(instancesOf(name.name, list))
+			}
+		}}
+		n, err := p.awaitNaming(context.Background())
+		if err == nil {
+			err = n.Subscribe(param)
+		}
+		rec.endFirstRead(err)
+	}()
+	return rec
+}
+
+func (rec *record) setInstances(instances []*instance) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	rec.isKnown, rec.instances, rec.err = true, instances, nil
+	for _, r := range rec.resolvers {
+		r.update(instances, nil)
+	}
+}
+
+// endFirstRead reports an empty list unless a list has arrived, so that calls fail instead of waiting.
+func (rec *record) endFirstRead(err error) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	if rec.isKnown {
+		return
+	}
+	rec.isKnown, rec.err = true, err
+	for _, r := range rec.resolvers {
+		r.update(nil, err)
+	}
+}
+
+func (rec *record) add(r *nacosResolver) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	rec.resolvers = append(rec.resolvers, r)
+	if rec.isKnown {
+		r.update(rec.instances, rec.err)
+	}
+}
+
+func (rec *record) remove(r *nacosResolver) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	rec.resolvers = slices.DeleteFunc(rec.resolvers, func(other *nacosResolver) bool { return other == r })
+}
+
+type resolverBuilder struct{ process *process }
+
+// Scheme implements resolver.Builder.
+func (resolverBuilder) Scheme() string { return scheme }
+
+// Build implements resolver.Builder. grpc-go calls it whenever a connection leaves its idle state.
+func (b resolverBuilder) Build(target resolver.Target, conn resolver.ClientConn, _ resolver.BuildOptions) (resolver.Resolver, error) {
+	if target.URL.Host != "" || target.Endpoint() == "" {
+		return nil, fmt.Errorf("bggrpc: target %s: want nacos:///RECORD; the address of Nacos is that of the process", target.URL.Redacted())
+	}
+	p, name := b.process, recordName{target.URL.Query().Get("group"), target.Endpoint()}
+	r := &nacosResolver{process: p, name: name.name, conn: conn, record: p.subscribe(name)}
+	p.addReference(name.name)
+	p.mu.Lock()
+	p.resolvers[r] = true
+	p.mu.Unlock()
+	r.record.add(r)
+	return r, nil
+}
+
+// nacosResolver gives one connection the instances of a record. The balancer of the connection writes
+// back what it has connected to.
+type nacosResolver struct {
+	process *process
+	name    string
+	conn    resolver.ClientConn
+	record  *record
+
+	listed route.List[*instance]
+	picker atomic.Pointer[picker] // the one in use; nil: the connection has another balancer, or no list yet
+}
+
+// resolution is the attribute in which the balancer receives the instances.
+type resolution struct {
+	resolver  *nacosResolver
+	instances []*instance
+}
+
+type resolutionKey struct{}
+
+func (r *nacosResolver) update(instances []*instance, err error) {
+	if err != nil {
+		r.conn.ReportError(fmt.Errorf("bluegreen: watch %s: %w", r.name, err))
+		return
+	}
+	state := resolver.State{Attributes: attributes.New(resolutionKey{}, &resolution{r, instances})}
+	for _, in := range instances {
+		state.Addresses = append(state.Addresses, resolver.Address{Addr: in.address})
+		r.process.addReference(in.class.Service)
+		if !in.hasAdapter {
+			r.process.needsBaggage.Store(true)
+		}
+	}
+	_ = r.conn.UpdateState(state) // fails for an empty list; Nacos pushes the next one without a request
+	r.listed.Set(instances, classOfInstance)
+	r.process.client.Recheck()
+}
+
+// behind returns the reasons why calls on the connection would not follow a channel.
+func (r *nacosResolver) behind(ch *sdk.Channel) []string {
+	v := r.listed.View()
+	if v == nil {
+		return nil
+	}
+	blockers := slices.DeleteFunc(r.listed.Blind(ch), func(side string) bool {
+		return slices.ContainsFunc(sdk.Colors[:], func(c sdk.Color) bool {
+			return strings.HasSuffix(side, "/"+c.String()) && slices.Contains(ch.LackOf(c).Interfaces, r.name)
+		})
+	})
+	p := r.picker.Load()
+	v.Services(func(service string, live sdk.Live) {
+		if !ch.IsActive() || !ch.Has(service) {
+			return
+		}
+		if p == nil {
+			blockers = append(blockers, r.name+": the service config does not name the balancer "+balancerName)
+			return
+		}
+		for _, c := range sdk.Colors {
+			if live.Has(c) && ch.StageOf(c) >= sdk.Registered && !p.ready[service].Has(c) {
+				blockers = append(blockers, service+"/"+c.String()+" has no ready connection")
+			}
+		}
+	})
+	return blockers
+}
+
+// ResolveNow implements resolver.Resolver. It does nothing, because Nacos pushes all changes.
+func (*nacosResolver) ResolveNow(resolver.ResolveNowOptions) {}
+
+// Close implements resolver.Resolver.
+func (r *nacosResolver) Close() {
+	r.record.remove(r)
+	r.process.mu.Lock()
+	delete(r.process.resolvers, r)
+	r.process.mu.Unlock()
+	r.process.client.Recheck()
+}

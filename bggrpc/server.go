@@ -1,0 +1,139 @@
+package bggrpc
+
+import (
+	"context"
+	"net"
+	"strings"
+
+	"go.opentelemetry.io/otel/baggage"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// ServerOptions returns the options for grpc.NewServer, followed by others. Each unary call and each
+// stream then continues with the decisions that it carries, and counts as in flight until its
+// handler returns. The server trusts the decisions of all its callers.
+func ServerOptions(app App, others ...grpc.ServerOption) []grpc.ServerOption {
+	p := processOf(app)
+	p.addFailures.Do(func() { // tells control that this process counts failed requests
+		p.client.AddPart("failures", sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
+	})
+	return append([]grpc.ServerOption{grpc.ChainUnaryInterceptor(p.serveUnary), grpc.ChainStreamInterceptor(p.serveStream)}, others...)
+}
+
+func (p *process) serveUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (reply any, err error) {
+	err = p.handle(ctx, info.FullMethod, func(ctx context.Context) (err error) {
+		reply, err = handler(ctx, req)
+		return err
+	})
+	return reply, err
+}
+
+func (p *process) serveStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
+	return p.handle(stream.Context(), info.FullMethod, func(ctx context.Context) error {
+		return handler(srv, &serverStream{stream, ctx})
+	})
+}
+
+// serverStream is a stream with the context of its request.
+type serverStream struct {
+	grpc.ServerStream
+	ctx context.Context
+}
+
+// Context implements grpc.ServerStream.
+func (s *serverStream) Context() context.Context { return s.ctx }
+
+// handle runs a handler as a request.
+func (p *process) handle(ctx context.Context, method string, handler func(context.Context) error) error {
+	if isInfrastructure(method) {
+		return handler(ctx)
+	}
+	p.tracer.Wait(ctx)
+	defer p.client.Activity().Track("", method).End()
+	ctx, trail := p.receive(ctx, method)
+	if !trail.Open(p.client.Activity()) {
+		return handler(ctx)
+	}
+	trail.SetOperation("", method)
+	hasFailed := true // stays true if the handler panics
+	defer func() {
+		if hasFailed {
+			trail.Fail()
+		}
+		trail.Close()
+	}()
+	err := handler(ctx)
+	hasFailed = isFailure(err)
+	return err
+}
+
+// receive reads the decisions of a call. A caller with the SDK also names the method that it calls.
+func (p *process) receive(ctx context.Context, method string) (context.Context, *tracing.Trail) {
+	text := last(metadata.ValueFromIncomingContext(ctx, tracing.Key))
+	if text != "" && last(metadata.ValueFromIncomingContext(ctx, tracing.TargetKey)) == method {
+		return p.tracer.ReceiveDirect(ctx, text)
+	}
+	if text == "" {
+		text = textInBaggage(metadata.ValueFromIncomingContext(ctx, baggageKey))
+	}
+	if text == "" && p.client.Rules().Asks() { // this process decides the request
+		ctx = tracing.ContextWithAttributes(ctx, attributesOf(ctx, method))
+	}
+	return p.tracer.Receive(ctx, text, text != "")
+}
+
+// last returns the last value of a key, which is the newest one; "" if there is none.
+func last(values []string) string {
+	if len(values) == 0 {
+		return ""
+	}
+	return values[len(values)-1]
+}
+
+// baggageKey is the metadata key of W3C baggage.
+const baggageKey = "baggage"
+
+// textInBaggage returns the decisions in baggage headers. It parses no other members, so an invalid
+// one does not hide the decisions.
+func textInBaggage(headers []string) (text string) {
+	for _, header := range headers {
+		for member := range strings.SplitSeq(header, ",") {
+			if !strings.Contains(member, tracing.Key) {
+				continue
+			}
+			if b, err := baggage.Parse(member); err == nil && b.Member(tracing.Key).Key() != "" {
+				text = b.Member(tracing.Key).Value()
+			}
+		}
+	}
+	return text
+}
+
+// attributesOf returns the attributes of an incoming call, with the names that they have for HTTP.
+func attributesOf(ctx context.Context, method string) sdk.Attributes {
+	return func(name string) (string, bool) {
+		switch name {
+		case ":path":
+			return method, true
+		case ":host":
+			name = ":authority"
+		case ":ip":
+			from, ok := peer.FromContext(ctx)
+			if !ok {
+				return "", false
+			}
+			ip, _, err := net.SplitHostPort(from.Addr.String())
+			return ip, err == nil
+		}
+		values := metadata.ValueFromIncomingContext(ctx, name)
+		if len(values) == 0 {
+			return "", false
+		}
+		return values[0], true
+	}
+}

@@ -1,0 +1,147 @@
+package bggrpc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+
+	"google.golang.org/grpc/codes"
+	pb "google.golang.org/grpc/interop/grpc_testing"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+func TestCallersWithoutTheSDK(t *testing.T) {
+	c := newCluster(t)
+	c.publish(func(ch *sdk.Channel) {
+		ch.Services, ch.Share = []string{"order"}, sdk.PerColor[int]{Blue: 1, Green: 99}
+		ch.Attributes = []string{"user", ":path", ":ip"}
+		ch.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Blue, When: []sdk.Condition{
+			{Attribute: "user", In: []string{"7"}}, {Attribute: ":path", In: []string{unaryMethod}}, {Attribute: ":ip", In: []string{"127.0.0.1"}},
+		}}}
+	})
+	s := c.serve(sdk.Identity{})
+	decisions := make(chan sdk.Decision, 1)
+	s.onCall(func(ctx context.Context) error {
+		d, _ := sdk.Find(tracing.FromContext(ctx).Decisions(), channel)
+		decisions <- d
+		return nil
+	})
+	plain := pb.NewTestServiceClient(c.dialPlain(s))
+	for _, md := range []metadata.MD{
+		metadata.Pairs("user", "7"),
+		metadata.Pairs(tracing.Key, "#1~checkout:b:2"),
+		metadata.Pairs(baggageKey, "not valid,bluegreen=%231~checkout:b:2,bluegreenish=1"),
+	} {
+		for range 3 {
+			if _, err := plain.UnaryCall(metadata.NewOutgoingContext(t.Context(), md), &pb.SimpleRequest{}); err != nil {
+				t.Fatal(err)
+			}
+			if d := <-decisions; d.Color != sdk.Blue {
+				t.Errorf("with %q, the decision is %+v, want blue", map[string][]string(md), d)
+			}
+		}
+	}
+}
+
+func TestForwardedCallIsUndecided(t *testing.T) {
+	c := newCluster(t)
+	_, green := c.serveBoth()
+	c.publish(func(*sdk.Channel) {}) // revision 1 would mean that there was no such call
+	c.connect(2).call(t.Context())
+	if got := reportOf(green.testApp).Undecided; got != 1 {
+		t.Errorf("after a direct call, Undecided is %d, want 1", got)
+	}
+	forwarded := metadata.AppendToOutgoingContext(t.Context(), tracing.Key, "#1~checkout:g:2", tracing.TargetKey, "/shop.Order/Place")
+	if _, err := pb.NewTestServiceClient(c.dialPlain(green)).UnaryCall(forwarded, &pb.SimpleRequest{}); err != nil {
+		t.Fatal(err)
+	}
+	if got := reportOf(green.testApp).Undecided; got != 2 {
+		t.Errorf("after a forwarded call, Undecided is %d, want the revision 2", got)
+	}
+}
+
+func TestStreamFromBeforeTheReleaseIsInFlight(t *testing.T) {
+	c := newCluster(t)
+	c.publish(func(ch *sdk.Channel) { ch.State = sdk.Idle })
+	green := c.serve(sdk.Identity{Color: sdk.Green})
+	stream, err := c.connect(1).FullDuplexCall(t.Context())
+	if err == nil {
+		_, err = stream.Recv()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.publish(func(ch *sdk.Channel) {
+		ch.State, ch.Share, ch.Stage.Green = sdk.Active, sdk.PerColor[int]{Blue: 1}, sdk.Registered
+	})
+	if got := reportOf(green.testApp); got.InFlight.Green != 1 || !slices.Equal(got.Tasks, []string{pb.TestService_FullDuplexCall_FullMethodName}) {
+		t.Errorf("%d in flight, tasks %q; want the stream", got.InFlight.Green, got.Tasks)
+	}
+	_ = stream.CloseSend()
+	eventually.True(t, "the stream has ended", func() bool { return reportOf(green.testApp).InFlight.Green == 0 })
+}
+
+func TestStopDeregistersAndThenFinishesCalls(t *testing.T) {
+	c := newCluster(t)
+	s, l := c.newServer(sdk.Identity{Color: sdk.Green}), listen(t)
+	served := make(chan error, 1)
+	go func() { served <- Serve(s, s.grpc, l, WithRecord("shop", "stock")) }()
+	gateway := c.dial("nacos:///stock?group=shop")
+	gateway.awaitReady(1)
+	began, finish, replied := make(chan bool), make(chan bool), make(chan error, 1)
+	s.onCall(func(context.Context) error { began <- true; <-finish; return nil })
+	go func() {
+		_, err := gateway.UnaryCall(t.Context(), &pb.SimpleRequest{})
+		replied <- err
+	}()
+	eventually.Received(t, "the call begins", began)
+
+	go func() { _ = s.Stop() }() // Serve returns the same error
+	eventually.True(t, "the server stops listening", func() bool {
+		conn, err := net.Dial("tcp", l.Addr().String())
+		if err == nil {
+			_ = conn.Close()
+		}
+		return err != nil
+	})
+	if left := c.nacos.Instances("shop", "stock"); len(left) != 0 {
+		t.Errorf("the server stopped listening while Nacos lists %v", left)
+	}
+	close(finish)
+	if err := errors.Join(eventually.Received(t, "the reply", replied), eventually.Received(t, "Serve returns", served)); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestSplitAddress(t *testing.T) {
+	for _, address := range []string{":9000", "0.0.0.0:9000", "[::]:9000"} {
+		if host, port, err := splitAddress(address); err != nil || port != 9000 || !strings.Contains(host, ".") || net.ParseIP(host).IsUnspecified() {
+			t.Errorf("%s: %s, %d, %v; want an address of the machine", address, host, port, err)
+		}
+	}
+	for _, address := range []string{"stock", "127.0.0.1:0", "127.0.0.1:70000"} {
+		if _, _, err := splitAddress(address); err == nil {
+			t.Errorf("%s: no error", address)
+		}
+	}
+}
+
+func TestIsFailure(t *testing.T) {
+	for err, want := range map[error]bool{
+		nil: false, status.Error(codes.InvalidArgument, ""): false, fmt.Errorf("query: %w", context.Canceled): false,
+		errors.New("broken"): true, context.DeadlineExceeded: true, status.Error(codes.Unimplemented, ""): true,
+	} {
+		if got := isFailure(err); got != want {
+			t.Errorf("isFailure(%v) = %t", err, got)
+		}
+	}
+}
