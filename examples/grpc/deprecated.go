@@ -1,6 +1,3 @@
-// Package grpc contains the code that a gRPC service needs to take part in blue-green releases if
-// it registers in Nacos itself. Copy this file. After bluegreen.Start, use [Receive] and [Serve] in
-// the server, and [Dial] instead of grpc.NewClient in the caller.
 package grpc
 
 import (
@@ -25,6 +22,8 @@ import (
 
 // Receive returns an option for grpc.NewServer. Each unary call continues with the decisions that
 // it carries. Streams need a corresponding stream interceptor.
+//
+// Deprecated: use bggrpc.ServerOptions.
 func Receive(tracer *tracing.Tracer) grpc.ServerOption {
 	return grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 		tracer.Wait(ctx)
@@ -56,6 +55,8 @@ func begin(ctx context.Context, tracer *tracing.Tracer, method string) (context.
 
 // Serve registers the listener's address, which callers must be able to reach, and serves until
 // SIGTERM. Then it deregisters and finishes the running calls.
+//
+// Deprecated: use bggrpc.Serve.
 func Serve(app *bluegreen.App, naming naming_client.INamingClient, srv *grpc.Server, l net.Listener, opts ...registry.Option) error {
 	address, err := netip.ParseAddrPort(l.Addr().String())
 	if err != nil {
@@ -77,6 +78,8 @@ func Serve(app *bluegreen.App, naming naming_client.INamingClient, srv *grpc.Ser
 
 // Dial returns a connection to a service. It closes when the process stops. naming is the result of
 // registry.Decorate.
+//
+// Deprecated: use bggrpc.NewClient.
 func Dial(app *bluegreen.App, naming *registry.Naming, service string, opts ...grpc.DialOption) (*Conn, error) {
 	instances, err := pick.Open(app.Tracer(), naming, "", service)
 	if err != nil {
@@ -88,6 +91,8 @@ func Dial(app *bluegreen.App, naming *registry.Naming, service string, opts ...g
 }
 
 // Conn replaces a *grpc.ClientConn. Generated clients accept it without changes.
+//
+// Deprecated: use bggrpc.NewClient.
 type Conn struct {
 	Service *pick.Service
 	Options []grpc.DialOption
