@@ -5,6 +5,7 @@ version: "2"
 
 run:
   relative-path-mode: cfg # this file's folder, in every module
+  build-tags: [no_k8s] # go-zero without the client of Kubernetes, which takes minutes to compile
 
 linters:
   default: none

@@ -5,7 +5,7 @@ FUZZTIME ?= 10s
 GOVULNCHECK ?= golang.org/x/vuln/cmd/govulncheck@v1.10.0
 
 # Folders with a go.mod of their own, next to the module itself.
-MODULES := tools integration benchmarks benchmarks/parts benchmarks/lanes deploy/kubernetes deploy/prometheus
+MODULES := tools integration benchmarks benchmarks/parts benchmarks/lanes examples/frameworks deploy/kubernetes deploy/prometheus
 
 # The modules of tools/lint.work, next to the module itself.
 WORKSPACE := benchmarks integration

@@ -1,0 +1,7 @@
+// Package frameworks tests a release of services with Kratos and go-zero. It is a module of its own, so
+// that other services do not get these frameworks as dependencies.
+//
+// A request goes from web (kratos-http) to order (go-zero) and on to stock (kratos-grpc). Each program
+// listens on the address in LISTEN. The comment "bluegreen" marks all lines that were added or changed
+// for releases.
+package frameworks

@@ -1,0 +1,44 @@
+// The service stock is a gRPC server with Kratos.
+package main
+
+import (
+	"context"
+	"log"
+	"os"
+	"time"
+
+	"github.com/go-kratos/kratos/v2"
+	"github.com/go-kratos/kratos/v2/transport/grpc"
+	pb "google.golang.org/grpc/interop/grpc_testing"
+
+	"github.com/bluegreen-go/bluegreen"        // bluegreen
+	"github.com/bluegreen-go/bluegreen/bggrpc" // bluegreen
+)
+
+type stock struct {
+	pb.UnimplementedTestServiceServer
+}
+
+func (stock) UnaryCall(context.Context, *pb.SimpleRequest) (*pb.SimpleResponse, error) {
+	return &pb.SimpleResponse{ServerId: os.Getenv("NAME")}, nil
+}
+
+func main() {
+	app := bluegreen.MustStart("stock") // bluegreen
+	address := os.Getenv("LISTEN")
+	server := grpc.NewServer(
+		grpc.Address(address),
+		grpc.Timeout(time.Minute),
+		grpc.Options(bggrpc.ServerOptions(app)...), // bluegreen
+	)
+	pb.RegisterTestServiceServer(server, stock{})
+	service := kratos.New(
+		kratos.Name("stock"),
+		kratos.Server(server),
+		kratos.AfterStart(func(context.Context) error { return bggrpc.Register(app, server.Server, address) }), // bluegreen
+		kratos.BeforeStop(func(context.Context) error { return app.Stop() }),                                   // bluegreen
+	)
+	if err := service.Run(); err != nil {
+		log.Fatal(err)
+	}
+}
