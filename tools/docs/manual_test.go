@@ -12,7 +12,7 @@ import (
 var manual = []string{
 	"README.md",
 	"docs/getting-started.md", "docs/concepts.md", "docs/releases.md", "docs/differences.md", "docs/health.md", "docs/gates.md", "docs/gray.md",
-	"docs/lanes.md", "docs/version-sets.md", "docs/dubbo-go.md", "docs/registry.md", "docs/messages.md", "docs/jobs.md",
+	"docs/lanes.md", "docs/version-sets.md", "docs/dubbo-go.md", "docs/grpc.md", "docs/registry.md", "docs/messages.md", "docs/jobs.md",
 	"docs/configuration.md", "docs/panel.md", "docs/production.md", "docs/troubleshooting.md", "docs/guarantees.md",
 	"docs/performance.md", "docs/compatibility.md", "docs/limits.md", "docs/notifications.md",
 }
