@@ -83,6 +83,22 @@ func TestPublishToCluster(t *testing.T) {
 	}
 }
 
+func TestRemoveDeletesOnlyTheExpectedDocument(t *testing.T) {
+	srv := devstack.RunT(t)
+	n, ctx := open(t, testConfig(t, srv)), testContext(t)
+	if err := n.Publish(ctx, "doc", "two", ""); err != nil {
+		t.Fatal(err)
+	}
+	err := n.Remove(ctx, "doc", "one")
+	if got, _ := srv.Config(sdk.Group, "doc"); !errors.Is(err, ErrConflict) || got != "two" {
+		t.Errorf("Remove of another document = %v, leaves %q; want %v and %q", err, got, ErrConflict, "two")
+	}
+	err = n.Remove(ctx, "doc", "two")
+	if got, _ := srv.Config(sdk.Group, "doc"); err != nil || got != "" {
+		t.Errorf("Remove = %v, leaves %q; want no error and no document", err, got)
+	}
+}
+
 func TestSelfTestFindsClusterWithoutCAS(t *testing.T) {
 	srv := devstack.RunT(t)
 	clustered(srv, false)

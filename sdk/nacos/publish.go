@@ -67,6 +67,29 @@ func (n *Nacos) Publish(ctx context.Context, dataID, content, old string) error 
 	return nil
 }
 
+// Remove deletes the document old. It returns [ErrConflict] if the current document is another one.
+// Nacos cannot compare and delete in one request, so a publish between the two requests is lost.
+func (n *Nacos) Remove(ctx context.Context, dataID, old string) error {
+	if err := n.Swap(ctx, dataID, old, old); err != nil { // unlike a read, the comparison does not lag
+		return err
+	}
+	client, err := n.config.Get(ctx)
+	if err != nil {
+		return err
+	}
+	ok, err := attempt.Run(ctx, func() (bool, error) {
+		return client.DeleteConfig(vo.ConfigParam{DataId: dataID, Group: n.cfg.Group})
+	})
+	if err == nil && !ok {
+		err = errRefused
+	}
+	if err != nil {
+		return fmt.Errorf("remove %s: %w", dataID, err)
+	}
+	n.awaitReadable(ctx, dataID, old)
+	return nil
+}
+
 // awaitReadable waits until reads no longer return the replaced document old. If the server has
 // lagged before, it skips the immediate read, which would only use up the read limit.
 func (n *Nacos) awaitReadable(ctx context.Context, dataID, old string) {
