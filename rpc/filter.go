@@ -68,6 +68,9 @@ func write(tracer *tracing.Tracer, trail *tracing.Trail, url *common.URL, inv ba
 		return
 	}
 	isMarked := url != nil && url.GetParam(registry.KeyMark, "") != ""
+	if !isMarked { // a provider with the SDK writes the colours itself
+		writeColors(tracer.Client().Rules(), trail, inv)
+	}
 	is, _ := inv.GetAttachmentInterface(tracing.Key).(string)
 	switch is, hasMark := strings.CutSuffix(is, directMark); {
 	case is == text && hasMark == isMarked:

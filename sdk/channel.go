@@ -70,6 +70,16 @@ type Channel struct {
 	Publish    PublishInfo `yaml:"publish,flow,omitempty" json:"publish"`
 	// Lacks lists what each colour does not have during a release; nil: nothing.
 	Lacks *PerColor[Lack] `yaml:"lacks,omitempty" json:"lacks,omitempty"`
+	// Java names the Java services that route by the colour of a request; nil: none.
+	Java *JavaRouting `yaml:"java,omitempty" json:"java,omitempty"`
+}
+
+// JavaRouting records the rules that were published for the condition router of Java Dubbo. While
+// a channel has it, dubbo-go callers send the channel's colour in the attachment that these rules
+// match.
+type JavaRouting struct {
+	Applications []string `yaml:"applications,flow" json:"applications"` // the callers that have a rule, sorted
+	Services     []string `yaml:"services,flow" json:"services"`         // the services that the rules name, sorted
 }
 
 // Release names the release that runs in a channel.
@@ -221,6 +231,9 @@ func (c *Channel) Clone() *Channel {
 	}
 	if c.Lacks != nil {
 		d.Lacks = &PerColor[Lack]{c.Lacks.Blue.clone(), c.Lacks.Green.clone()}
+	}
+	if c.Java != nil {
+		d.Java = &JavaRouting{slices.Clone(c.Java.Applications), slices.Clone(c.Java.Services)}
 	}
 	return &d
 }

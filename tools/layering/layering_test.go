@@ -133,6 +133,11 @@ var rules = []rule{
 		breaks: pkg{path: "/internal/barrier", deps: []string{"/control/store"}},
 	},
 	{
+		name: "the rules for Java know nothing of ours", from: []string{"/internal/javarule"}, only: []string{},
+		why:    "rpc and control share them",
+		breaks: pkg{path: "/internal/javarule", deps: []string{"/control/store"}},
+	},
+	{
 		name: "control knows sdk only", from: []string{"/control"}, only: []string{"/sdk"},
 		why:    "the operator's side needs no middleware",
 		breaks: pkg{path: "/control/run", deps: []string{"/sdk", "/rpc"}},
