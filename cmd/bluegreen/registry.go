@@ -23,7 +23,7 @@ func (a *app) registryCommand() *cobra.Command {
 		Use: "registry", Short: "Manage registered instances of services", Args: only,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(a.guardCommand(), a.restoreCommand())
+	cmd.AddCommand(a.guardCommand(), a.javaCommand(), a.restoreCommand())
 	return cmd
 }
 

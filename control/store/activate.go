@@ -52,5 +52,6 @@ func (s *Store) Reactivate(ctx context.Context, channel string, release sdk.Rele
 	if err := r.publish(ctx, next, nil, "continue as "+release.ID); err != nil {
 		return r.doc, err
 	}
+	r.warnOfOutdatedJavaRules()
 	return r.doc, r.awaitConverged(ctx)
 }

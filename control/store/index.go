@@ -187,6 +187,9 @@ func (s *Store) Delete(ctx context.Context, channel string) error {
 	if doc.IsActive() {
 		return refuse(Order, doc.Channel, "a release runs in it; finish it first")
 	}
+	if doc.Java != nil {
+		return refuse(Order, doc.Channel, "Java services have rules for it; first run: bluegreen registry java %s --remove", channel)
+	}
 	next := nextRevision(doc.Channel)
 	next.Services = nil
 	Gray{}.into(next)

@@ -57,6 +57,7 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 			return r.doc, err
 		}
 	}
+	r.warnOfOutdatedJavaRules()
 	if err := r.awaitConverged(ctx); err != nil {
 		return r.doc, err
 	}
@@ -64,7 +65,8 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 }
 
 // Open brings in a colour that is out. It returns when all processes have converged with the
-// colour registered. The colour has no share yet; [Store.Share] sets one.
+// colour registered. The colour has no share yet; [Store.Share] sets one. With
+// [sdk.Channel.Java], Open also waits for the time of [WithQuiet].
 //
 // Open first waits until each service has one version on the colour. From then on, a process with
 // another version is a fault: see [sdk.Channel.Versions].
@@ -102,7 +104,10 @@ func (s *Store) OpenDeployed(ctx context.Context, channel string, color sdk.Colo
 			return r.doc, err
 		}
 	}
-	return r.doc, r.awaitConverged(ctx)
+	if err := r.awaitConverged(ctx); err != nil {
+		return r.doc, err
+	}
+	return r.doc, r.awaitJavaCallers(ctx, color)
 }
 
 // Share sets the traffic weights of the colours for new requests. Before a colour gets its first

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+)
+
+func TestJavaRulesGoToTheirNamespace(t *testing.T) { apart(t, testJavaRulesGoToTheirNamespace) }
+
+func testJavaRulesGoToTheirNamespace(t *testing.T) {
+	srv := devstack.RunT(t)
+	run := func(want int, line string) string {
+		t.Helper()
+		var out bytes.Buffer
+		if code := Run(t.Context(), Streams{Out: &out, Err: &out}, append(strings.Fields(line), "--nacos", srv.Addr())); code != want {
+			t.Fatalf("bluegreen %s: got exit %d, want %d\n%s", line, code, want, &out)
+		}
+		return out.String()
+	}
+	ruleIn := func(namespace string) string {
+		t.Helper()
+		n, err := nacos.Open(nacos.Config{Address: srv.Addr(), Namespace: namespace, Group: "dubbo", Logger: silent, CacheDir: tempdir.New(t)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = n.Close(t.Context()) }()
+		rule, err := n.Load(t.Context(), "cart.condition-router")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return rule
+	}
+	run(exitOK, "channel create checkout --services order")
+	run(exitUsage, "registry java checkout")
+	run(exitUsage, "registry java checkout --applications cart --remove")
+	for namespace, flags := range map[string]string{
+		"services": " --registry-namespace services",
+		"java":     " --registry-namespace services --config-namespace java",
+	} {
+		run(exitOK, "registry java checkout --applications cart"+flags)
+		if got := ruleIn(namespace); !strings.Contains(got, "bg.service = order") {
+			t.Errorf("%s: got the rule %q, want one for order", flags, got)
+		}
+		run(exitOK, "registry java checkout --remove"+flags)
+		if got := ruleIn(namespace); got != "" {
+			t.Errorf("%s: got the rule %q after the removal, want none", flags, got)
+		}
+	}
+	run(exitOK, "registry java checkout --applications cart --config-namespace java")
+	if got := run(exitOK, "registry java checkout --remove"); !strings.Contains(got, "another namespace") {
+		t.Errorf("removal in the wrong namespace: got %q, want a warning", got)
+	}
+}
