@@ -33,6 +33,9 @@ const (
 	All         = "all"
 )
 
+// migration contains Dubbo's names for the modes of discovery.
+var migration = map[string]string{Interface: "FORCE_INTERFACE", Application: "FORCE_APPLICATION"}
+
 // Config configures a provider.
 type Config struct {
 	// Registry is the address of Nacos, such as "127.0.0.1:8848".
@@ -57,6 +60,12 @@ type Config struct {
 	// RemoteMetadata stores the metadata for consumers in application mode in Nacos instead of the
 	// provider.
 	RemoteMetadata bool
+	// Calls lists interfaces with the same methods that the provider calls in each request, with
+	// Discovery as the mode: [Interface] or [Application]. The provider then also reads Dubbo's routing
+	// rules from Nacos. It appends the answers to Reply, in brackets and separated by ";". A request
+	// "name=value" sets this attachment for the calls.
+	Calls     []string
+	Discovery string
 	// Output, if set, receives the output of the libraries.
 	Output io.Writer
 }
@@ -128,9 +137,12 @@ func Run(ctx context.Context, cfg Config) (*Provider, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	b, err := dubbojava.WithInterface(bundle(), cfg.Interface, cfg.Methods)
-	if err != nil {
-		return nil, fmt.Errorf("javaprovider: %w", err)
+	b := bundle()
+	for _, name := range append([]string{cfg.Interface}, cfg.Calls...) {
+		var err error
+		if b, err = dubbojava.WithInterface(b, name, cfg.Methods); err != nil {
+			return nil, fmt.Errorf("javaprovider: %w", err)
+		}
 	}
 	files, err := b.Resolve(ctx)
 	if err != nil {
@@ -169,6 +181,9 @@ func (p *Provider) args(files *javabundle.Resolved) []string {
 		"-DJM.LOG.PATH="+filepath.Join(p.dir, "logs"),
 		"-DJM.SNAPSHOT.PATH="+p.dir,
 	)
+	if step := migration[p.Cfg.Discovery]; step != "" {
+		args = append(args, "-Ddubbo.application.service-discovery.migration="+step)
+	}
 	metadata := ""
 	if p.Cfg.RemoteMetadata {
 		metadata = "remote"
@@ -176,6 +191,7 @@ func (p *Provider) args(files *javabundle.Resolved) []string {
 	for name, value := range map[string]string{
 		"registry": p.Cfg.Registry, "group": p.Cfg.Group, "application": p.Cfg.Application, "mode": p.Cfg.Mode, "interface": p.Cfg.Interface,
 		"port": strconv.Itoa(p.Cfg.Port), "reply": p.Cfg.Reply, "parameters": pairs(p.Cfg.Parameters), "metadata": metadata,
+		"calls": strings.Join(p.Cfg.Calls, ","),
 	} {
 		args = append(args, "-Dbluegreen."+name+"="+value)
 	}

@@ -66,7 +66,7 @@ type suites []string
 
 // everything selects all packages. The slowest ones start first.
 var everything = suites{
-	"./faults", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./elasticjob", "./plaincallers",
+	"./faults", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./javamiddle", "./elasticjob", "./plaincallers",
 	"./release", "./mqledger", "./rocketmq", "./mqproxy", "./...",
 }
 

@@ -1,0 +1,189 @@
+package javamiddle_test
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/integration/javaprovider"
+	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+const (
+	rulesGroup = "BG_JAVA_MIDDLE"
+	checkout   = "checkout"
+	billing    = "billing.eu" // Dubbo cannot match an attachment with a dot in its name
+
+	order  = "middle-order"
+	stock  = "middle-stock"
+	ledger = "middle-ledger"
+
+	javaByInterface   = "middle-java-a"
+	javaByApplication = "middle-java-b"
+)
+
+var (
+	servicesOf = map[string][]string{checkout: {order, stock}, billing: {ledger}}
+	javaApps   = []string{javaByInterface, javaByApplication}
+	ifaceOf    = map[string]string{
+		order: "bluegreen.middle.Order", stock: "bluegreen.middle.Stock", ledger: "bluegreen.middle.Ledger",
+		javaByInterface: "bluegreen.middle.JavaA", javaByApplication: "bluegreen.middle.JavaB",
+	}
+)
+
+// cluster has these calls. The Java services have no colour; all others have the SDK.
+//
+//	gateway → order → ledger
+//	                → Java, discovery by interface   → stock, ledger
+//	                → Java, discovery by application → stock, ledger
+type cluster struct {
+	t       *testing.T
+	server  *nacos.Server
+	store   *store.Store
+	gateway *dubbotest.Node
+	nodes   map[string]*dubbotest.Node // by service/colour
+}
+
+func newCluster(t *testing.T) *cluster {
+	t.Helper()
+	c := &cluster{t: t, server: nacos.Shared(t), nodes: map[string]*dubbotest.Node{}}
+	c.store = store.New(rulestest.Open(t, c.server.Addr(), rulesGroup), store.WithPoll(250*time.Millisecond), store.WithSettle(500*time.Millisecond),
+		store.WithQuiet(time.Second), store.WithTimeout(eventually.Limit), store.WithAbortLimit(eventually.Limit))
+	for channel, services := range servicesOf {
+		c.must(c.store.Create(t.Context(), channel, services))
+	}
+	c.must(nil, c.store.SetJitter(t.Context(), 0))
+	for _, color := range sdk.Colors {
+		c.deploy(color, "v1", stock, ledger)
+	}
+	java := make([]*javaprovider.Provider, 0, len(javaApps))
+	for app, discovery := range map[string]string{javaByInterface: javaprovider.Interface, javaByApplication: javaprovider.Application} {
+		java = append(java, javaprovider.Spawn(t, javaprovider.Config{
+			Registry: c.server.Addr(), Application: app, Interface: ifaceOf[app], Methods: []string{dubbotest.Method}, Port: freeport.New(t),
+			Reply: app, Calls: []string{ifaceOf[stock], ifaceOf[ledger]}, Discovery: discovery,
+		}))
+	}
+	for _, p := range java {
+		p.Ready(t)
+	}
+	for _, color := range sdk.Colors {
+		c.deploy(color, "v1", order)
+	}
+	c.gateway = dubbotest.Start(t, dubbotest.Config{
+		App: "middle-gateway", Registry: c.server.Addr(), RulesGroup: rulesGroup, Quick: true,
+		Consume: []string{ifaceOf[order], ifaceOf[javaByInterface], ifaceOf[javaByApplication]},
+	})
+	return c
+}
+
+// deploy starts the processes of a colour, after it has stopped the previous ones.
+func (c *cluster) deploy(color sdk.Color, version string, services ...string) {
+	c.t.Helper()
+	started := make([]*dubbotest.Node, 0, len(services))
+	for _, service := range services {
+		key := service + "/" + color.String()
+		if old := c.nodes[key]; old != nil {
+			old.Stop()
+		}
+		cfg := dubbotest.Config{
+			App: service, Color: color.String(), Version: version, Registry: c.server.Addr(), RulesGroup: rulesGroup,
+			Mode: dubbotest.All, Provide: []string{ifaceOf[service]}, Quick: true,
+		}
+		if service == order {
+			cfg.Mode, cfg.Consume = dubbotest.Interface, []string{ifaceOf[ledger], ifaceOf[javaByInterface], ifaceOf[javaByApplication]}
+			cfg.Then = strings.Join(cfg.Consume, ";")
+		}
+		c.nodes[key] = dubbotest.Spawn(c.t, cfg)
+		started = append(started, c.nodes[key])
+	}
+	for _, n := range started {
+		n.Ready()
+	}
+}
+
+func (c *cluster) must(_ any, err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// registryJava runs `bluegreen registry java` and returns its output.
+func (c *cluster) registryJava(args ...string) (string, error) {
+	exe, err := bluegreen.Path()
+	if err != nil {
+		return "", err
+	}
+	args = append([]string{"registry", "java", "--nacos", c.server.Addr(), "--group", rulesGroup}, args...)
+	out, err := exec.CommandContext(c.t.Context(), exe, args...).CombinedOutput()
+	return string(out), err
+}
+
+func (c *cluster) mustRegistryJava(args ...string) {
+	c.t.Helper()
+	if out, err := c.registryJava(args...); err != nil {
+		c.t.Fatalf("registry java %q: %v\n%s", args, err, out)
+	}
+}
+
+// awaitJavaRoutes waits until both Java services send all calls with this attachment to the wanted
+// colour of a service. Java does not report, and the quiet time of `open` is too short for a busy
+// machine.
+func (c *cluster) awaitJavaRoutes(attachment, service string, want sdk.Color) {
+	c.t.Helper()
+	const calls = 20
+	for _, app := range javaApps {
+		eventually.True(c.t, app+" calls "+want.String()+" for "+attachment, func() bool {
+			got := 0
+			for reply, n := range c.gateway.Call(ifaceOf[app], attachment, calls, 1).Replies {
+				if strings.Contains(reply, service+"/"+want.String()+"/") {
+					got += n
+				}
+			}
+			return got == calls
+		})
+	}
+}
+
+// tally counts requests.
+type tally struct {
+	all, mixed int
+	on         map[string]sdk.PerColor[int] // by channel: requests that have reached the colour
+}
+
+func tallyOf(replies map[string]int) tally {
+	sum := tally{on: map[string]sdk.PerColor[int]{}}
+	for reply, n := range replies {
+		isMixed := false
+		for channel, services := range servicesOf {
+			colors := 0
+			for _, color := range sdk.Colors {
+				if hasReached(reply, services, color) {
+					colors++
+					sum.on[channel] = sum.on[channel].With(color, sum.on[channel].Of(color)+n)
+				}
+			}
+			isMixed = isMixed || colors != 1
+		}
+		if sum.all += n; isMixed {
+			sum.mixed += n
+		}
+	}
+	return sum
+}
+
+func hasReached(reply string, services []string, color sdk.Color) bool {
+	for _, service := range services {
+		if strings.Contains(reply, service+"/"+color.String()+"/") {
+			return true
+		}
+	}
+	return false
+}
