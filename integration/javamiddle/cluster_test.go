@@ -2,6 +2,7 @@ package javamiddle_test
 
 import (
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -106,6 +107,20 @@ func (c *cluster) deploy(color sdk.Color, version string, services ...string) {
 	for _, n := range started {
 		n.Ready()
 	}
+	// Open records the version that control sees, and the report of a stopped process stays for a moment.
+	eventually.True(c.t, "control sees only "+version+" on "+color.String(), func() bool {
+		reports, err := c.store.Agents(c.t.Context())
+		current := 0
+		for i := range reports {
+			if id := reports[i].Identity; id.Color == color && slices.Contains(services, id.Service) {
+				if id.Version != version {
+					return false
+				}
+				current++
+			}
+		}
+		return err == nil && current == len(services)
+	})
 }
 
 func (c *cluster) must(_ any, err error) {
