@@ -13,7 +13,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/release"
 	"github.com/bluegreen-go/bluegreen/controller/internal/revision"
@@ -76,6 +75,9 @@ func (s *Scope) render(t Target, template *Deployment, total int32) *appsv1.Depl
 		},
 		Spec: *r.Spec.DeepCopy(),
 	}
+	if t.Scale.IsIdle {
+		d.Annotations[annotationCapacity] = capacityIdle
+	}
 	if t.IsAdopting {
 		d.Annotations[annotationAdopting] = "true"
 	}
@@ -117,19 +119,6 @@ func (s *Scope) environment(own []corev1.EnvVar, color sdk.Color, version string
 // Delete deletes the Deployment of a colour. Its pods stop gracefully.
 func (s *Scope) Delete(ctx context.Context, d *Deployment) error {
 	return s.deleteObject(ctx, d.DeepCopy())
-}
-
-// LastScale returns the scale with which the service was applied last.
-func (s *Service) LastScale() Scale {
-	var scale Scale
-	for _, color := range sdk.Colors {
-		var part plan.Percent
-		if part.UnmarshalText([]byte(s.Colors.Of(color).annotation(annotationCapacity))) != nil {
-			part = release.Whole
-		}
-		scale.Capacity = scale.Capacity.With(color, part)
-	}
-	return scale
 }
 
 // PauseTemplate makes the Deployment a template without pods: it is paused and has no ReplicaSets.

@@ -14,22 +14,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Scale says how large the colours must be.
-type Scale struct {
-	Capacity release.Capacity
-	IsIdle   bool
-}
-
-// ScaleOf returns the scale for the state of a channel in Nacos.
-func ScaleOf(ch *sdk.Channel, p *release.Progress) Scale {
-	return Scale{Capacity: release.CapacityOf(ch, p), IsIdle: !p.IsRunning() && (ch == nil || !ch.IsActive())}
-}
-
-// Replicas returns the number of pods that each colour of the service must have.
-func (s *Service) Replicas(scale Scale) sdk.PerColor[int32] {
-	return release.Replicas(s.total(), scale.Capacity, scale.IsIdle)
-}
-
 // Shortage says why a Deployment does not have its pods.
 type Shortage struct {
 	Text string
@@ -167,4 +151,13 @@ func (s *Service) Unreported(color sdk.Color, reports []sdk.Report, accepts func
 		}
 	}
 	return all
+}
+
+// AreAllReportsMissing reports whether the colours have ready pods, and none of them has a report.
+func (v *View) AreAllReportsMissing(reports []sdk.Report) bool {
+	var ready []string
+	for _, s := range v.Services {
+		ready = append(ready, s.hosts(func(p pods.Pod) bool { return p.IsReady })...)
+	}
+	return len(ready) > 0 && !slices.ContainsFunc(reports, func(r sdk.Report) bool { return slices.Contains(ready, r.Identity.Host) })
 }

@@ -31,8 +31,10 @@ const (
 	annotationVersion = v1alpha1.Group + "/version"
 	// annotationTotal has the replicas of the template, for the time after the template is deleted.
 	annotationTotal = v1alpha1.Group + "/total-replicas"
-	// annotationCapacity has the colour's part of the total, for the time in which Nacos is unavailable.
-	annotationCapacity = v1alpha1.Group + "/capacity-percent"
+	// annotationCapacity has the colour's part of the total in percent, or capacityIdle. It applies
+	// while Nacos is unavailable, and it shows that a release was in progress if Nacos loses its data.
+	annotationCapacity = v1alpha1.Group + "/capacity"
+	capacityIdle       = "idle"
 	// annotationAdopting is set until the colours have replaced the pods of the template.
 	annotationAdopting = v1alpha1.Group + "/adopting"
 )

@@ -16,7 +16,7 @@ import (
 
 // findings is what a pass has found and done. The status is made from it.
 type findings struct {
-	state   *session.State // nil: Nacos could not be read
+	state   *session.State // nil: Nacos could not be read, or has lost the release
 	health  *gate.Health
 	invalid []error
 	// warnings are blockers that need attention. waits are blockers that usually end by themselves.

@@ -2,6 +2,7 @@ package reconciler
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/controller/internal/policy"
 	"github.com/bluegreen-go/bluegreen/controller/internal/release"
 	"github.com/bluegreen-go/bluegreen/controller/internal/revision"
+	"github.com/bluegreen-go/bluegreen/controller/internal/session"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -43,8 +45,8 @@ func (p *pass) run(ctx context.Context) {
 	p.readPlan()
 	p.readTemplates(ctx)
 	var err error
-	if p.state, err = p.session.Read(nacosCtx); err != nil {
-		p.warn(fmt.Errorf("cannot read the channel in Nacos: %w", err))
+	if p.state, err = p.readState(nacosCtx); err != nil {
+		p.warn(err)
 	} else {
 		p.warn(p.handleAction(nacosCtx))
 		p.warn(p.steerRelease(nacosCtx))
@@ -54,6 +56,39 @@ func (p *pass) run(ctx context.Context) {
 	p.warn(p.applyColors(ctx))
 	p.warn(p.prune(ctx))
 	p.observe(nacosCtx)
+}
+
+// readState returns the state of the channel in Nacos. It returns an error if Nacos may have lost a
+// release. With such a state, a colour would shrink while it may still get all requests.
+func (p *pass) readState(ctx context.Context) (*session.State, error) {
+	state, err := p.session.Read(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the channel in Nacos: %w", err)
+	}
+	if !p.view.WasInRelease() {
+		return state, nil
+	}
+	if err = p.session.Store.CheckLost(ctx, p.object.Name); err == nil && state.IsIdle() {
+		err = p.confirmReleaseEnd(ctx, state)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot tell whether the release has ended: %w", err)
+	}
+	return state, nil
+}
+
+// confirmReleaseEnd returns an error for the signs of a data loss that no process can report.
+func (p *pass) confirmReleaseEnd(ctx context.Context, state *session.State) error {
+	reports, err := p.session.Store.Agents(ctx)
+	switch {
+	case err != nil:
+		return fmt.Errorf("cannot read the reports in Nacos: %w", err)
+	case p.view.AreAllReportsMissing(reports):
+		return errors.New("none of the ready pods reports to Nacos")
+	case state.Channel == nil:
+		return errors.New("the channel is missing in Nacos; run bluegreen restore with the last backup, or bluegreen channel create")
+	}
+	return nil
 }
 
 func (p *pass) readPlan() {
@@ -116,13 +151,21 @@ func (p *pass) readTemplate(ctx context.Context, t *template) (err error) {
 	if t.service != nil && t.service.Name != name {
 		return fmt.Errorf("its service was %s and is now %s; remove it from the list before you rename the service", t.service.Name, name)
 	}
-	if other := p.view.Services[name]; other != nil && other != t.service {
-		return fmt.Errorf("service %s is made from Deployment %s already; a service has one Deployment", name, other.TemplateName)
-	}
-	if i := slices.IndexFunc(p.templates, func(o *template) bool { return o.snapshot.Service == name }); i >= 0 {
-		return fmt.Errorf("service %s is made from Deployment %s already; a service has one Deployment", name, p.templates[i].Name)
+	if other := p.otherTemplateOf(t); other != "" {
+		return fmt.Errorf("service %s is made from Deployment %s already; a service has one Deployment", name, other)
 	}
 	return nil
+}
+
+// otherTemplateOf returns the name of another Deployment with the same service, or "".
+func (p *pass) otherTemplateOf(t *template) string {
+	if other := p.view.Services[t.snapshot.Service]; other != nil && other != t.service {
+		return other.TemplateName
+	}
+	if i := slices.IndexFunc(p.templates, func(o *template) bool { return o.snapshot.Service == t.snapshot.Service }); i >= 0 {
+		return p.templates[i].Name
+	}
+	return ""
 }
 
 // isReleased reports whether changes of the template go through releases. A paused Deployment without

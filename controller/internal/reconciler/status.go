@@ -171,7 +171,7 @@ var phaseTexts = map[string]string{
 	phaseCollecting: "the templates have changed; the controller waits for more changes",
 	phaseRemoving:   "the pods of the Deployments replace the colours",
 	phaseManual:     "an operator runs a release without the controller; both colours have all replicas",
-	phaseUnknown:    "the state of the channel was not read",
+	phaseUnknown:    "the state of the channel in Nacos is unknown; both colours keep their code and capacity",
 }
 
 func (f *findings) progressing(s *v1alpha1.ChannelStatus) metav1.Condition {

@@ -50,7 +50,8 @@ func (p *pass) applyColors(ctx context.Context) error {
 }
 
 // wantedCode returns the code of a colour. It changes only when the runner deploys, or when an abort
-// takes a deployment back. A Deployment that a user has deleted is created again.
+// takes a deployment back. A Deployment that a user has deleted is created again: with the code of
+// the release, or otherwise with the code of the other colour.
 func (p *pass) wantedCode(color sdk.Color, d *session.Deployment) release.Code {
 	if d != nil && d.Color == color {
 		return d.Code
@@ -65,7 +66,7 @@ func (p *pass) wantedCode(color sdk.Color, d *session.Deployment) release.Code {
 			return progress.Old()
 		}
 		maps.Copy(code, progress.CodeOf(color))
-	case p.state.IsIdle():
+	default:
 		maps.Copy(code, running.Of(color.Other()))
 		maps.DeleteFunc(code, func(service, _ string) bool { return p.isLeaving(p.view.Services[service]) })
 	}
@@ -90,9 +91,10 @@ func (p *pass) applyColor(ctx context.Context, color sdk.Color, service, version
 	return p.scope.Apply(ctx, p.view, target)
 }
 
-// prune deletes the revisions that neither run nor are needed for a rollback.
+// prune deletes the revisions that neither run nor are needed for a rollback. Without the record of a
+// release it deletes nothing: Nacos may have lost the record, and a restore brings it back.
 func (p *pass) prune(ctx context.Context) error {
-	if p.state == nil || !p.state.IsIdle() || p.hasSteered || p.isAdopting || p.isDeleted {
+	if p.state == nil || p.state.Record == nil || !p.state.IsIdle() || p.hasSteered || p.isAdopting || p.isDeleted {
 		return nil
 	}
 	var versions []string

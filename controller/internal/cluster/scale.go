@@ -1,0 +1,59 @@
+package cluster
+
+import (
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Scale says how large the colours must be.
+type Scale struct {
+	Capacity release.Capacity
+	IsIdle   bool
+}
+
+// ScaleOf returns the scale for the state of a channel in Nacos.
+func ScaleOf(ch *sdk.Channel, p *release.Progress) Scale {
+	return Scale{Capacity: release.CapacityOf(ch, p), IsIdle: !p.IsRunning() && (ch == nil || !ch.IsActive())}
+}
+
+// Replicas returns the number of pods that each colour of the service must have.
+func (s *Service) Replicas(scale Scale) sdk.PerColor[int32] {
+	return release.Replicas(s.total(), scale.Capacity, scale.IsIdle)
+}
+
+// LastScale returns the scale with which the service was applied last. A colour that does not show
+// its capacity gets the whole.
+func (s *Service) LastScale() Scale {
+	if !s.wasInRelease() {
+		return ScaleOf(nil, nil)
+	}
+	var scale Scale
+	for _, color := range sdk.Colors {
+		var part plan.Percent
+		if part.UnmarshalText([]byte(s.Colors.Of(color).annotation(annotationCapacity))) != nil {
+			part = release.Whole
+		}
+		scale.Capacity = scale.Capacity.With(color, part)
+	}
+	return scale
+}
+
+func (s *Service) wasInRelease() bool {
+	for _, color := range sdk.Colors {
+		if d := s.Colors.Of(color); d != nil && d.annotation(annotationCapacity) != capacityIdle {
+			return true
+		}
+	}
+	return false
+}
+
+// WasInRelease reports whether a release was in progress when a colour was applied last.
+func (v *View) WasInRelease() bool {
+	for _, s := range v.Services {
+		if s.wasInRelease() {
+			return true
+		}
+	}
+	return false
+}
