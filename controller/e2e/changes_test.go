@@ -75,7 +75,7 @@ func TestRollbackByCommandLastsWhileGitHasTheNewCode(t *testing.T) {
 
 func TestAbortAndRetryByAnnotation(t *testing.T) {
 	skipUnlessSoak(t)
-	s, v1 := startAdoptedShop(t, "{ramp: {steps: [25], manual: true}, "+shortWaits+"}")
+	s, v1 := startAdoptedShop(t, manualRampPlan)
 	v2, v3 := v1.withTag("v2", "order"), v1.withTag("v3", "order", "stock")
 	s.apply(v2)
 	first := s.awaitState("Ramping", "waiting", "blue=25% green=75%").Release

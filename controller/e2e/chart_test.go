@@ -39,7 +39,9 @@ const allValues = `
 nacos:
   namespace: rules
   group: RULES
+  registryAddress: "registry.example:8848"
   registryNamespace: services
+  registryGroup: SERVICES
   existingSecret: nacos
   accessKeySecret: nacos
   tls: {enabled: true, existingSecret: nacos, mutual: true}

@@ -82,9 +82,10 @@ func codeOf(hops []traffic.Hop) string {
 
 // Plans of the tests. The waits are short, because no request takes long.
 const (
-	shortWaits    = "jitter: 100ms, waits: {timeout: 5m, clientTimeout: 1s, quiet: 1s}, gates: [{name: health, health: {tolerance: {latencyMargin: 10s}}}]" // the machine's speed must not abort a release
-	manualPlan    = "{ramp: {steps: [25, 50], manual: true}, verify: {manual: true}, " + shortWaits + "}"
-	automaticPlan = "{ramp: {steps: [25], hold: 2s}, verify: {hold: 2s}, " + shortWaits + "}"
+	shortWaits     = "jitter: 100ms, waits: {timeout: 5m, clientTimeout: 1s, quiet: 1s}, gates: [{name: health, health: {tolerance: {latencyMargin: 10s}}}]" // the machine's speed must not abort a release
+	manualPlan     = "{ramp: {steps: [25, 50], manual: true}, verify: {manual: true}, " + shortWaits + "}"
+	manualRampPlan = "{ramp: {steps: [25], manual: true}, " + shortWaits + "}"
+	automaticPlan  = "{ramp: {steps: [25], hold: 2s}, verify: {hold: 2s}, " + shortWaits + "}"
 )
 
 // channelObject returns a Channel. deployments is a list with commas.

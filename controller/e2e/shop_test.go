@@ -35,6 +35,7 @@ type shop struct {
 	*cluster.Cluster
 	t        *testing.T
 	started  time.Time
+	nacos    *devstack.Server
 	load     *traffic.Load
 	applied  map[string]bool // the code of all manifests that the test has applied
 	timeline *timeline       // nil until the channel exists
@@ -46,7 +47,7 @@ func startShop(t *testing.T, m manifests) *shop {
 	skipUnlessEnabled(t)
 	s := &shop{t: t, started: time.Now(), applied: map[string]bool{}}
 	s.Cluster = cluster.Start(t, images())
-	devstack.RunT(t, devstack.WithAddr(nacosAddress), devstack.WithPushDelay(devstack.DefaultPushDelay), devstack.WithLogger(s.Logger("nacos")))
+	s.nacos = devstack.RunT(t, devstack.WithAddr(nacosAddress), devstack.WithPushDelay(devstack.DefaultPushDelay), devstack.WithLogger(s.Logger("nacos")))
 	s.CreateNamespace(namespace)
 	s.apply(m)
 	for _, service := range m.Services {

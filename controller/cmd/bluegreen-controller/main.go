@@ -26,6 +26,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager/signals"
 	metrics "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/reconciler"
 	"github.com/bluegreen-go/bluegreen/controller/internal/session"
@@ -73,7 +74,10 @@ func run(ctx context.Context, s *settings, log *slog.Logger) (err error) {
 	}
 	r := &reconciler.Reconciler{
 		Client: m.GetClient(), Events: m.GetEventRecorder("bluegreen-controller"), Env: podEnvironment(cfg),
-		Session: session.Config{Backend: backend, Policy: &s.policy, PanelURL: s.panelURL, Logger: log},
+		Session: session.Config{
+			Backend: backend, StoreOptions: []store.Option{store.WithRegistry(s.newRegistry(cfg).InstancesByService)},
+			Policy: &s.policy, PanelURL: s.panelURL, Logger: log,
+		},
 	}
 	if err := errors.Join(r.Register(m), m.AddHealthzCheck("ping", healthz.Ping), m.AddReadyzCheck("ping", healthz.Ping)); err != nil {
 		return err

@@ -1,12 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"flag"
+	"os"
 	"strings"
 	"unicode"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/sources"
 	"github.com/bluegreen-go/bluegreen/controller/internal/policy"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -17,6 +20,8 @@ type settings struct {
 	electsLeader                 bool
 	metricsAddress, probeAddress string
 	panelURL                     string
+
+	registryAddress, registryNamespace, registryGroup string
 }
 
 func addFlags(f *flag.FlagSet) *settings {
@@ -35,7 +40,19 @@ func addFlags(f *flag.FlagSet) *settings {
 	f.StringVar(&s.metricsAddress, "metrics-address", "127.0.0.1:8080", "address of /metrics; 0 turns it off")
 	f.StringVar(&s.probeAddress, "probe-address", "127.0.0.1:8081", "address of /healthz and /readyz")
 	f.StringVar(&s.panelURL, "panel-url", "", "external URL of the panel, for links in notifications")
+	f.StringVar(&s.registryAddress, "registry", "", "host:port[,host:port] of the Nacos where services register (default: the Nacos of the rules)")
+	f.StringVar(&s.registryNamespace, "registry-namespace", os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE"), "id of the namespace where services register (default: the namespace of the rules)")
+	f.StringVar(&s.registryGroup, "registry-group", "DEFAULT_GROUP", "Nacos group where services register")
 	return s
+}
+
+// newRegistry returns the reader of the instances. It uses the login of the Nacos with the rules.
+func (s *settings) newRegistry(cfg nacos.Config) *sources.Registry {
+	if s.registryAddress != "" {
+		cfg.Address, cfg.Endpoint = s.registryAddress, ""
+	}
+	cfg.Namespace = cmp.Or(s.registryNamespace, cfg.Namespace)
+	return &sources.Registry{Nacos: cfg, Group: s.registryGroup}
 }
 
 // podEnvironment returns the variables that tell a pod where Nacos is. Pods need a login of their own.

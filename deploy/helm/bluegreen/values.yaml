@@ -14,7 +14,9 @@ nacos:
   address: "" # required: host:port of the HTTP port, several with commas
   namespace: "" # id of the namespace of the rules; empty: public
   group: "" # group of the rules; empty: BLUE_GREEN
+  registryAddress: "" # host:port of the Nacos in which services register; empty: that of the rules
   registryNamespace: "" # id of the namespace in which services register; empty: that of the rules
+  registryGroup: "" # group in which services register; empty: DEFAULT_GROUP
   existingSecret: "" # a Secret with the keys username and password
   accessKeySecret: "" # a Secret with the keys accessKey and secretKey, for cloud offerings
   tls:

@@ -33,6 +33,12 @@ spec:
             # The brackets are for IPv6; an IPv4 address may have them too.
             - "--metrics-address=[$(POD_IP)]:8080"
             - "--probe-address=[$(POD_IP)]:8081"
+            {{- with .Values.nacos.registryAddress }}
+            - {{ print "--registry=" . | quote }}
+            {{- end }}
+            {{- with .Values.nacos.registryGroup }}
+            - {{ print "--registry-group=" . | quote }}
+            {{- end }}
             {{- with .Values.panel.url }}
             - {{ print "--panel-url=" . | quote }}
             {{- end }}

@@ -42,6 +42,12 @@ spec:
           args:
             # All addresses of the pod, because kubectl port-forward connects to loopback.
             - --listen=:8850
+            {{- with .Values.nacos.registryAddress }}
+            - {{ print "--registry=" . | quote }}
+            {{- end }}
+            {{- with .Values.nacos.registryGroup }}
+            - {{ print "--registry-group=" . | quote }}
+            {{- end }}
             {{- with $panel.url }}
             - {{ print "--url=" . | quote }}
             {{- end }}
