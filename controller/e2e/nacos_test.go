@@ -92,6 +92,7 @@ func TestRegisteredInstanceWithoutAReportBlocksTheRelease(t *testing.T) {
 	v2 := v1.withTag("v2", "stock")
 	s.apply(v2)
 	s.awaitBlocker("are in the registry")
+	s.awaitState("Draining", "running", "") // the status names the blocker before the step times out
 	s.awaitServed(v1)
 	_, err = naming.DeregisterInstance("stock", group, instance)
 	must(t, err)

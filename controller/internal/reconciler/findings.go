@@ -98,6 +98,7 @@ func (p *pass) observe(ctx context.Context) {
 	if p.state.IsIdle() {
 		return
 	}
+	p.waits = append(p.waits, p.session.Blockers()...)
 	board, err := p.session.Watcher.Look(ctx)
 	if err != nil {
 		p.warn(fmt.Errorf("cannot read the release in Nacos: %w", err))
